@@ -128,7 +128,15 @@ extension JSONShape {
         let nodes: UnsafePointer<JSONTape.Node>
         var place = 0
 
+        /// Most values are strings that may be any, and cost no call.
+        @inline(__always)
         mutating func fits(_ entry: Entry, _ isText: (UInt8, String) -> Bool) -> Bool {
+            guard entry.kind == .string else { return fitsOther(entry, isText) }
+            place += 1
+            return nodes[place - 1].kind == .string
+        }
+
+        private mutating func fitsOther(_ entry: Entry, _ isText: (UInt8, String) -> Bool) -> Bool {
             let node = nodes[place]
             place += 1
             switch (entry.kind, node.kind) {
@@ -151,9 +159,9 @@ extension JSONShape {
             case (.any, .array), (.any, .object):
                 place = Int(node.high)
                 return true
-            case (.string, .string), (.bool, .bool), (.int64, .integer), (.number, .integer),
-                (.number, .number), (.int32OrString, .string), (.any, .string), (.any, .bool),
-                (.any, .integer), (.any, .number):
+            case (.bool, .bool), (.int64, .integer), (.number, .integer), (.number, .number),
+                (.int32OrString, .string), (.any, .string), (.any, .bool), (.any, .integer),
+                (.any, .number):
                 return true
             case (.int32, .integer), (.int32OrString, .integer):
                 return Int32(exactly: Int64(bitPattern: node.payload)) != nil
@@ -191,10 +199,8 @@ extension JSONShape {
         }
 
         private func isName(_ name: JSONTape.Node, _ slot: Slot) -> Bool {
-            guard name.low == Int(slot.length) else { return false }
-            for index in 0..<name.low
-            where bytes[Int(name.start) + index] != names[Int(slot.start) + index] { return false }
-            return true
+            let known = names[Int(slot.start)..<Int(slot.start) + Int(slot.length)]
+            return PlainText.isSame(name.text(in: bytes), UnsafeBufferPointer(rebasing: known))
         }
     }
 }

@@ -40,7 +40,17 @@ private struct JSONReader {
         guard position == count else { throw unexpected("after top-level value") }
     }
 
+    /// Most values are strings that follow their colon at once, and cost no call.
+    @inline(__always)
     private mutating func readValue(into tape: inout JSONTape) throws(JSONError) {
+        if isAt(UInt8(ascii: "\"")) {
+            _ = try readString(into: &tape)
+        } else {
+            try readAnyValue(into: &tape)
+        }
+    }
+
+    private mutating func readAnyValue(into tape: inout JSONTape) throws(JSONError) {
         skipSpace()
         guard position < count else { throw unexpectedEnd() }
         switch bytes[position] {
@@ -56,6 +66,7 @@ private struct JSONReader {
     }
 
     /// Begins a container; true when it holds nothing, and is read then.
+    @inline(__always)
     private mutating func enter(
         _ kind: JSONTape.Kind, endingWith bracket: UInt8, into tape: inout JSONTape
     ) throws(JSONError) -> Bool {
@@ -65,7 +76,7 @@ private struct JSONReader {
         tape.append(JSONTape.Node(payload: 0, start: 0, kind: kind))
         position += 1
         skipSpace()
-        guard position < count, bytes[position] == bracket else {
+        guard isAt(bracket) else {
             depth += 1
             return false
         }
@@ -103,30 +114,37 @@ private struct JSONReader {
     }
 
     /// Reads a member's name and the colon behind it. Equal names have equal marks.
+    @inline(__always)
     private mutating func readName(into tape: inout JSONTape) throws(JSONError) -> UInt32 {
-        skipSpace()
-        guard position < count else { throw unexpectedEnd() }
-        guard bytes[position] == UInt8(ascii: "\"") else {
+        guard finds(UInt8(ascii: "\"")) else {
             throw unexpected("looking for beginning of object key string")
         }
         let mark = try readString(into: &tape)
-        skipSpace()
-        guard position < count else { throw unexpectedEnd() }
-        guard bytes[position] == UInt8(ascii: ":") else { throw unexpected("after object key") }
+        guard finds(UInt8(ascii: ":")) else { throw unexpected("after object key") }
         position += 1
         return mark
     }
 
     /// Passes over the comma between two entries (false) or the closing bracket (true).
+    @inline(__always)
     private mutating func endsContainer(
-        _ bracket: UInt8, _ context: String
+        _ bracket: UInt8, _ context: @autoclosure () -> String
     ) throws(JSONError) -> Bool {
-        skipSpace()
-        guard position < count else { throw unexpectedEnd() }
-        let byte = bytes[position]
-        guard byte == UInt8(ascii: ",") || byte == bracket else { throw unexpected(context) }
+        let isLast = !finds(UInt8(ascii: ","))
+        guard !isLast || isAt(bracket) else { throw unexpected(context()) }
         position += 1
-        return byte == bracket
+        return isLast
+    }
+
+    @inline(__always)
+    private func isAt(_ byte: UInt8) -> Bool { position < count && bytes[position] == byte }
+
+    /// Whether that byte is the next but for white space, which is passed over.
+    @inline(__always)
+    private mutating func finds(_ byte: UInt8) -> Bool {
+        if isAt(byte) { return true }
+        skipSpace()
+        return isAt(byte)
     }
 
     private mutating func readLiteral(
@@ -146,7 +164,7 @@ private struct JSONReader {
     }
 
     private mutating func skipSpace() {
-        while position < count {
+        while position < count, bytes[position] <= 0x20 {
             switch bytes[position] {
             case 0x20, 0x0A, 0x0D, 0x09: position += 1
             default: return

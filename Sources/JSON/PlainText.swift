@@ -20,17 +20,20 @@ enum PlainText {
     ) -> Bool {
         guard left.count == right.count else { return false }
         let (left, right) = (UnsafeRawBufferPointer(left), UnsafeRawBufferPointer(right))
+        func agree<Word: Equatable & BitwiseCopyable>(_: Word.Type, at index: Int) -> Bool {
+            left.loadUnaligned(fromByteOffset: index, as: Word.self)
+                == right.loadUnaligned(fromByteOffset: index, as: Word.self)
+        }
+        // The last word overlaps the one before it.
+        guard left.count >= 8 else {
+            guard left.count >= 4 else { return left.elementsEqual(right) }
+            return agree(UInt32.self, at: 0) && agree(UInt32.self, at: left.count - 4)
+        }
         var index = 0
-        while index + 8 <= left.count {
-            guard left.loadUnaligned(fromByteOffset: index, as: UInt64.self)
-                == right.loadUnaligned(fromByteOffset: index, as: UInt64.self)
-            else { return false }
+        while index + 8 < left.count {
+            guard agree(UInt64.self, at: index) else { return false }
             index += 8
         }
-        while index < left.count {
-            guard left[index] == right[index] else { return false }
-            index += 1
-        }
-        return true
+        return agree(UInt64.self, at: left.count - 8)
     }
 }
