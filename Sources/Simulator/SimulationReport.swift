@@ -47,6 +47,9 @@ package struct SimulationReport: Sendable {
     package var acknowledgedWrites: Int
     package var reads: Int
     package var watchEvents: Int
+    /// Parts of the clients' history for which the search found neither an order nor that there is
+    /// none within its bounds.
+    package var undecidedHistories: Int
     /// How often rare branches were taken, by their names in order.
     package var marks: [(name: String, count: Int)]
     /// Nil when all is well.
@@ -67,6 +70,7 @@ package struct SimulationReport: Sendable {
         acknowledgedWrites = world.workload.context.registers.acknowledgedWrites
         reads = world.workload.context.registers.reads
         watchEvents = world.workload.clients.reduce(0) { $0 + (($1 as? Watcher)?.events ?? 0) }
+        undecidedHistories = world.checkers.undecidedHistories
         marks = world.checkers.marks.keys.sorted().map { ($0, world.checkers.marks[$0] ?? 0) }
         if let violation = world.violation {
             failure = SimulationFailure(world.violationKind, violation)

@@ -7,6 +7,7 @@ package struct SimulationResult: Sendable {
     package var digest: UInt64
     package var duration: Span
     package var steps: Int
+    package var undecidedHistories = 0
     package var coverage: FaultCoverage
     package var failure: SimulationFailure?
     /// The report in one line, and what a failure leaves to read.
@@ -18,6 +19,7 @@ package struct SimulationResult: Sendable {
         digest = report.traceDigest
         duration = report.duration
         steps = report.steps
+        undecidedHistories = report.undecidedHistories
         coverage = report.coverage
         failure = report.failure
         summary = report.summary
@@ -40,6 +42,7 @@ package struct SimulationResult: Sendable {
         var json: JSON = [
             "task": .string(task.line), "digest": .string(String(digest, radix: 16)),
             "nanoseconds": .integer(duration.nanoseconds), "steps": .integer(Int64(steps)),
+            "undecided": .integer(Int64(undecidedHistories)),
             "summary": .string(summary), "details": .array(details.map { .string($0) }),
             "coverage": .array(
                 FaultKind.allCases.map { .integer(Int64(coverage[$0])) }),
@@ -63,6 +66,7 @@ package struct SimulationResult: Sendable {
         self.digest = digest
         duration = .nanoseconds(nanoseconds)
         self.steps = Int(steps)
+        undecidedHistories = Int(json["undecided"]?.integer ?? 0)
         self.summary = summary
         self.details = details.compactMap(\.string)
         coverage = FaultCoverage()
@@ -82,6 +86,8 @@ package struct SimulationTotals: Sendable {
     package private(set) var runs = 0
     package private(set) var seasons = 0
     package private(set) var steps = 0
+    /// Runs with a part of their history that nobody could judge.
+    package private(set) var undecided: [SimulationTask] = []
     package private(set) var simulated = Span.zero
     package private(set) var coverage = FaultCoverage()
 
@@ -91,6 +97,7 @@ package struct SimulationTotals: Sendable {
         runs += 1
         if result.task.length == .season { seasons += 1 }
         steps += result.steps
+        if result.undecidedHistories > 0 { undecided.append(result.task) }
         simulated = simulated + result.duration
         coverage.add(result.coverage)
     }

@@ -81,6 +81,9 @@ final class SimulationPool: @unchecked Sendable {
             print("replay at commit \(SourceCommit.text) with: \(failed.task.command)")
             return failed.failure?.kind.rawValue ?? 1
         }
+        for task in totals.undecided {
+            print("too many orders to tell whether a history is linearizable: \(task.command)")
+        }
         print("\(totals.runs) runs: no rule was broken")
         guard let wanted = budget.hours, hours < wanted else { return 0 }
         print("fewer than the \(wanted) cluster-hours that were wanted")

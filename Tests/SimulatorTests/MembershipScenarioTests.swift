@@ -64,6 +64,17 @@ import Testing
         #expect(cluster.settle(), "\(cluster.pending)")
     }
 
+    @Test func `a leader that stops in order has a successor before anybody would stand`() throws {
+        let cluster = try #require(SimulatedCluster.formed(seed: 35))
+        let former = try #require(cluster.world.leader)
+        cluster.world.leave(former, downFor: .seconds(4))
+        // An election begins half a second after the last heartbeat at the earliest.
+        let isHandedOver = cluster.world.run(within: .milliseconds(200)) {
+            cluster.world.leader.map { $0 != former } ?? false
+        }
+        #expect(isHandedOver)
+    }
+
     @Test func `a rolling restart costs no vote`() throws {
         let cluster = try #require(SimulatedCluster.formed(seed: 33))
         cluster.startLoad()

@@ -36,6 +36,7 @@ import Testing
             var coverage = FaultCoverage()
             for await (task, report) in group {
                 coverage.add(report.coverage)
+                #expect(report.undecidedHistories == 0, "\(task.command)")
                 guard let failure = report.failure else { continue }
                 for line in report.lastLines.suffix(40) { print(line) }
                 let story = "\(report.summary)\n\(failure.text)\nreplay with: \(task.command)"

@@ -15,6 +15,7 @@ struct Checkers {
     private var stepsSeen = 0
     /// How often each rare branch was taken.
     var marks: [String: Int] = [:]
+    var undecidedHistories = 0
 
     // Looking at the whole Store after each step would cost more than the step. A cluster that
     // lives for hours is looked at less often than one that lives for seconds.

@@ -17,7 +17,7 @@ extension World {
         case .linearizable: return nil
         case .violation(let lines): return lines.joined(separator: "\n")
         case .undecided(let parts):
-            checkers.marks["linearizability.undecided", default: 0] += parts
+            checkers.undecidedHistories += parts
             return nil
         }
     }

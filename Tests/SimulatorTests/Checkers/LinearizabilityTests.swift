@@ -122,6 +122,21 @@ import Testing
         #expect(isViolation(history))
     }
 
+    @Test func `a long outage leaves a history that is found right`() {
+        var history = [op(0...1, .create("a", "0"), .done)]
+        for number in 1...300 {
+            let calls: [ClientCall] = [
+                .create("a", "c\(number)"), .update("a", "u\(number)"), .delete("a"),
+            ]
+            history.append(op(number * 10, calls[number % 3]))
+        }
+        history.append(op(5_000...5_001, .get("a"), .values(["a": "c150"])))
+        history.append(op(5_002...5_003, .get("a"), .values(["a": "u7"])))
+        #expect(verdict(history) == .linearizable)
+        history.append(op(5_004...5_005, .get("a"), .values(["a": "c150"])))
+        #expect(verdict(history) != .linearizable)
+    }
+
     // MARK: Against a search without any cleverness
 
     @Test(arguments: 0..<40)

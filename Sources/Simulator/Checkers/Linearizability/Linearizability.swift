@@ -23,14 +23,20 @@ package enum LinearizabilityVerdict: Equatable, Sendable {
 /// soon as the state allows it, because that changes nothing for others. And an operation without
 /// an answer need not happen at all, so of two configurations with one state the one that has
 /// used fewer of them can do all that the other can.
+///
+/// A long outage leaves more operations without an answer than that copes with. But any one order
+/// proves a history right, so thrifty searches come first, which follow only the configurations
+/// that need about the fewest of those operations. Only the whole search can prove it wrong.
 package enum Linearizability {
     /// Bounds of the search; beyond them a part is undecided.
     package struct Limits: Sendable {
         /// Configurations looked at for one answer.
         package var configurationsMax = 20_000
-        /// Those looked at for one part of the history in all. Parts that can be decided need a
-        /// quarter of that at most.
-        package var visitsMax = 100_000
+        /// Those looked at for one part of the history in all.
+        package var visitsMax = 2_000_000
+        /// One thrifty search for each: how many more operations without an answer its
+        /// configurations may have used than the one that needs the fewest.
+        package var allowances = [0, 1, 2]
 
         package init() {}
     }
@@ -40,7 +46,8 @@ package enum Linearizability {
     ) -> LinearizabilityVerdict {
         var undecided = 0
         for part in parts(of: operations) {
-            var walk = LinearizabilityWalk(part, limits: limits)
+            let walk = LinearizabilityWalk(part, limits: limits)
+            guard !limits.allowances.contains(where: walk.findsOrder(allowing:)) else { continue }
             switch walk.run() {
             case .linearizable: break
             case .undecided: undecided += 1

@@ -1,11 +1,11 @@
 import Base
 
-/// All configurations that are possible at one place of a history.
+/// All configurations that are possible at one place of a history, or in a thrifty search some.
 struct LinearizabilitySearch {
     /// A value of a key by number; 0 is absence.
     private typealias Value = Int32
 
-    private enum Need {
+    private enum Need: Hashable {
         case equals(Value)
         case present
         case presentAndNot(Value)
@@ -21,6 +21,13 @@ struct LinearizabilitySearch {
         /// An operation without an answer need not happen.
         var isOptional: Bool
         var writes: Bool
+    }
+
+    /// What others can tell of an operation: not which value it writes, if nobody ever names that.
+    private struct Outline: Hashable {
+        var keys: [[Int]] = []
+        var needs: [Need] = []
+        var values: [Value?] = []
     }
 
     private struct Configuration: Hashable {
@@ -43,6 +50,10 @@ struct LinearizabilitySearch {
     private let keys: [String]
     private let values: [String]
     private let limits: Linearizability.Limits
+    /// Nil in the whole search.
+    private let allowance: Int?
+    /// For each operation the first one of its outline.
+    private let twins: [Int]
     private var configurations: Set<Configuration>
     /// The open operation in each slot.
     private var slots: [Int?] = []
@@ -51,9 +62,12 @@ struct LinearizabilitySearch {
     private(set) var isUndecided = false
 
     private static let slotsMax = 128
+    /// Operations of one outline and without an answer that a thrifty search has open.
+    private static let twinsMax = 3
 
-    init(_ recorded: [RecordedOperation], limits: Linearizability.Limits) {
+    init(_ recorded: [RecordedOperation], limits: Linearizability.Limits, allowance: Int? = nil) {
         self.limits = limits
+        self.allowance = allowance
         var keyNumbers: [String: Int] = [:]
         var valueNumbers: [String: Value] = [:]
         var keys: [String] = []
@@ -99,12 +113,35 @@ struct LinearizabilitySearch {
             }
         }
         self.writers = writers
+        twins = Self.twins(of: operations)
         isClosed = operations.map(\.steps.isEmpty)
         self.keys = keys
         self.values = values
         configurations = [
             Configuration(state: [Value](repeating: 0, count: keys.count), done: 0)
         ]
+    }
+
+    private static func twins(of operations: [Operation]) -> [Int] {
+        var named: Set<Value> = [0]
+        for (_, need) in operations.flatMap(\.steps).flatMap(\.needs) {
+            switch need {
+            case .equals(let value), .presentAndNot(let value): named.insert(value)
+            case .present: break
+            }
+        }
+        var firsts: [Outline: Int] = [:]
+        return operations.enumerated().map { number, operation in
+            guard operation.isOptional else { return number }
+            var outline = Outline()
+            for step in operation.steps {
+                outline.keys += [step.needs.map(\.key), step.writes.map(\.key)]
+                outline.needs += step.needs.map(\.need)
+                outline.values += step.writes.map { named.contains($0.value) ? $0.value : nil }
+            }
+            if firsts[outline] == nil { firsts[outline] = number }
+            return firsts[outline] ?? number
+        }
     }
 
     /// No answer is outstanding that will come.
@@ -124,6 +161,12 @@ struct LinearizabilitySearch {
 
     mutating func begin(_ operation: Int) {
         guard !operations[operation].steps.isEmpty else { return }
+        if allowance != nil,
+            openOperations.count(where: { twins[$0] == twins[operation] }) >= Self.twinsMax
+        {
+            isClosed[operation] = true
+            return
+        }
         let free = slots.firstIndex(of: nil) ?? slots.count
         guard free < Self.slotsMax else {
             isUndecided = true
@@ -143,22 +186,24 @@ struct LinearizabilitySearch {
         var explained: Set<Configuration> = []
         var seen = configurations
         var left = Array(configurations)
-        while var configuration = left.popLast() {
-            if configuration.done & bit != 0 {
-                configuration.done &= ~bit
-                explained.insert(configuration)
-                continue
+        var roundsLeft = allowance ?? .max
+        // Each round lets one more operation without an answer happen.
+        while !left.isEmpty {
+            var waiting: [Configuration] = []
+            while var configuration = left.popLast() {
+                if configuration.done & bit != 0 {
+                    configuration.done &= ~bit
+                    explained.insert(configuration)
+                    continue
+                }
+                waiting.append(configuration)
+                left += successors(of: configuration, optional: false, &seen)
             }
-            for (other, number) in slots.enumerated() {
-                guard let number, configuration.done >> UInt128(other) & 1 == 0 else { continue }
-                for next in successors(of: configuration, number, slot: other)
-                where seen.insert(next).inserted { left.append(next) }
+            if !explained.isEmpty { roundsLeft -= 1 }
+            for configuration in waiting where roundsLeft >= 0 && !isUndecided {
+                left += successors(of: configuration, optional: true, &seen)
             }
-            visits += 1
-            guard seen.count <= limits.configurationsMax, visits <= limits.visitsMax else {
-                isUndecided = true
-                return true
-            }
+            if isUndecided { return true }
         }
         guard !explained.isEmpty else { return false }
         configurations = explained
@@ -170,6 +215,29 @@ struct LinearizabilitySearch {
     }
 
     // MARK: Configurations
+
+    /// What is new of that which the open operations with, or those without, an answer can make of
+    /// a configuration. Of twins any one does what the others would.
+    private mutating func successors(
+        of configuration: Configuration, optional: Bool, _ seen: inout Set<Configuration>
+    ) -> [Configuration] {
+        visits += 1
+        guard seen.count <= limits.configurationsMax, visits <= limits.visitsMax else {
+            isUndecided = true
+            return []
+        }
+        var found: [Configuration] = []
+        var tried: [Int] = []
+        for (slot, number) in slots.enumerated() {
+            guard let number, operations[number].isOptional == optional,
+                configuration.done >> UInt128(slot) & 1 == 0, !tried.contains(twins[number])
+            else { continue }
+            tried.append(twins[number])
+            found += successors(of: configuration, number, slot: slot)
+                .filter { seen.insert($0).inserted }
+        }
+        return found
+    }
 
     private func successors(
         of configuration: Configuration, _ operation: Int, slot: Int
@@ -218,6 +286,13 @@ struct LinearizabilitySearch {
         }
         guard optional != 0 else { return }
         keepLeast(optional)
+        if let allowance {
+            func used(_ configuration: Configuration) -> Int {
+                (configuration.done & optional).nonzeroBitCount
+            }
+            let fewest = configurations.map(used).min() ?? 0
+            configurations = configurations.filter { used($0) <= fewest + allowance }
+        }
         var closed = configurations.reduce(optional) { $0 & $1.done }
         for (slot, number) in slots.enumerated() {
             guard let number, operations[number].isOptional, isHopeless(number, slot: slot)

@@ -11,7 +11,6 @@ struct LinearizabilityWalk {
     private let operations: [RecordedOperation]
     private let limits: Linearizability.Limits
     private var events: [Event] = []
-    private var search: LinearizabilitySearch
 
     init(_ operations: [RecordedOperation], limits: Linearizability.Limits) {
         self.operations = operations
@@ -23,10 +22,24 @@ struct LinearizabilityWalk {
             }
         }
         events.sort { $0.position < $1.position }
-        search = LinearizabilitySearch(operations, limits: limits)
     }
 
-    mutating func run() -> LinearizabilityVerdict {
+    /// Whether a thrifty search comes to the end. When it does not, there may be an order still.
+    func findsOrder(allowing allowance: Int) -> Bool {
+        var search = LinearizabilitySearch(operations, limits: limits, allowance: allowance)
+        for event in events {
+            if !event.isEnd {
+                search.begin(event.operation)
+            } else if !search.end(event.operation) {
+                return false
+            }
+            if search.isUndecided { return false }
+        }
+        return true
+    }
+
+    func run() -> LinearizabilityVerdict {
+        var search = LinearizabilitySearch(operations, limits: limits)
         // Where no answer is outstanding, what comes later needs nothing that came before
         // but the states that are possible there.
         var quiet = 0
