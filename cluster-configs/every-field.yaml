@@ -85,6 +85,10 @@ kubelet:
     shutdownGracePeriodCriticalPodsSeconds: 10
     # Processes and threads of one Pod; 0 is without limit.
     podProcesses: 0
+    # Pods with hostUsers: false get users and groups of their own: so many each, out of the
+    # machine's numbers from the first on. No user of the machine or of /etc/subuid should have those.
+    firstPodUser: 65536
+    usersPerPod: 65536
     # Kernel settings beyond the safe ones that Pods may change; a last * stands for all that begin so.
     allowedUnsafeSysctls: []
     # Manifests of static Pods: a folder that is looked at every second (manifests in the data
@@ -96,6 +100,9 @@ kubelet:
 control:
     # How long Pods without a toleration of their own stay bound to a machine that failed.
     defaultTolerationSeconds: 0
+    # Of the Pods that have ended, the oldest beyond this number are deleted; 0 keeps all. It is
+    # Kubernetes' terminated-pod-gc-threshold.
+    terminatedPods: 12500
 
 # Equal on all machines. A machine without contact to the cluster runs Pods of StatefulSets for so long,
 # and may take so long to end them; then the leader lets others run in their place. The lease is at

@@ -27,6 +27,10 @@ package struct KubeletConfiguration: Sendable, Equatable {
     package var cgroupRoot = ""
     /// Processes and threads of one Pod (`podPidsLimit`); nil is without limit.
     package var podProcessesMax: Int64?
+    /// The lowest number of the machine that stands for a user or group of a user namespace.
+    package var firstPodUser: UInt32 = 65_536
+    /// How many users, and as many groups, such a namespace has (`userNamespaces.idsPerPod`).
+    package var usersPerPod: UInt32 = 65_536
     /// Where `seccompProfile.localhostProfile` is looked for.
     package var seccompRoot = "/var/lib/kubelet/seccomp"
     /// Sysctls outside of the safe set that Pods may set; one that ends with `*` allows all that
@@ -78,6 +82,8 @@ package struct MachineFacts: Sendable, Equatable {
     package var hasSwapLimits = false
     /// Zero without swap space.
     package var swapBytes: Int64 = 0
+    /// What is set aside of ``memoryBytes``, for each size that the kernel knows.
+    package var hugePages: [HugePages] = []
     package var runtime = RuntimeFeatures()
     /// Its own resolv.conf and hosts file now; nil leaves what the configuration says.
     package var resolver: DNSConfiguration?

@@ -23,9 +23,10 @@ extension KubeletCore {
 extension KubeletCore {
     /// Everything that grows, with its bound.
     package var queueSizes: [(name: String, size: Int, bound: Int)] {
-        let (pulls, others) = queue.running
+        let (pulls, sandboxes, others) = queue.running
         return [
             ("kubelet.pulls", pulls, limits.parallelPullsMax),
+            ("kubelet.sandboxes", sandboxes, limits.sandboxesInFlightMax),
             ("kubelet.operations", others, limits.operationsInFlightMax),
             ("kubelet.events", events.waitingCount, limits.eventsWaitingMax),
         ]

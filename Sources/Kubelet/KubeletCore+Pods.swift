@@ -99,11 +99,11 @@ extension KubeletCore {
     mutating func endOrphans(
         _ state: RuntimeState, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) -> Bool {
-        guard knowsAll else { return false }
+        guard knowsPods else { return false }
         let strangers = state.podKeys { pods[$0] == nil }
         for uid in strangers.keys.sorted() where !isFresh(uid, relist.begunAt) {
-            guard let key = strangers[uid] else { continue }
             let sandboxes = state.sandboxes.filter { $0.podUID == uid }
+            guard let key = strangers[uid], knowsSource(of: sandboxes) else { continue }
             let containers = state.containers.filter { $0.labels[PodLabels.podUID] == uid }
             insert(PodLifecycle(orphan: uid, key, containers, configuration))
             out.append(.mark("orphan ended"))
@@ -140,6 +140,8 @@ extension KubeletCore {
         turn.node = node.document
         turn.heldVolumes = heldVolumes(besides: pod)
         turn.hasRoom = makingRoom[uid] == nil
+        if pod.stage == .active, pod.pod.hasOwnUsers { userRanges.claim(for: uid, configuration) }
+        turn.users = userRanges[uid]
         turn.imageAccess = imageAccess
         turn.usage = usage.newest?.pods[uid] ?? [:]
         let (stage, needs) = (pod.stage, pod.needs)
@@ -201,6 +203,7 @@ extension KubeletCore {
         wakeAt[pod.uid] = nil
         leaseEnds[pod.uid] = nil
         fences.forget(pod.uid)
+        userRanges.release(pod.uid)
         resizing.remove(pod.uid)
         areResizesStale = true
         if uids[pod.key] == pod.uid { uids[pod.key] = nil }

@@ -82,6 +82,7 @@ extension KubeletCore {
         relist.last = isFirst || !knowsAll ? state : RuntimeState()
         if isFirst {
             statics.isStale = true
+            userRanges.adopt(state.sandboxes)
             admitWaiting(now, &out)
         } else if state != relist.agreed {
             relist.agreed = nil

@@ -4,8 +4,17 @@ import Objects
 
 /// Static Pods: they start without the API, which is told of them by mirrors when it is there.
 extension KubeletCore {
-    /// Nothing that the runtime holds is taken for an orphan before all sources were heard.
     var knowsAll: Bool { knowsPods && statics.hasHeard(configuration.staticPodSources) }
+
+    /// Whether those sources have been heard that a Pod of the runtime may be from. A URL that
+    /// never answers must not keep the machine from ending what was deleted in the API.
+    func knowsSource(of sandboxes: [SandboxState]) -> Bool {
+        guard let source = sandboxes.first?.annotations[PodLabels.configurationSource] else {
+            return knowsAll
+        }
+        return knowsPods
+            && statics.hasHeard(configuration.staticPodSources.filter { $0.rawValue == source })
+    }
 
     mutating func onStaticPods(
         _ source: StaticPodSource, _ manifests: [JSON], _ now: Instant,

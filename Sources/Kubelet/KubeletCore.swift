@@ -11,7 +11,7 @@ import Objects
 ///
 /// Invariants:
 /// 1. No Pod is admitted before the first list of the runtime, so that nothing runs twice.
-/// 2. Nothing found in the runtime is ended as an orphan before the Pods are known.
+/// 2. Nothing found in the runtime is ended as an orphan before the Pods of its source are known.
 /// 3. Each UID has at most one lifecycle, each key at most one that is in the API.
 package struct KubeletCore: Sendable {
     private let anchor = Anchor()
@@ -37,6 +37,7 @@ package struct KubeletCore: Sendable {
     var resizing: Set<String> = []
     /// By the UID of a critical Pod, those that end so that it can start.
     var makingRoom: [String: [String]] = [:]
+    var userRanges = UserRanges()
 
     var operations: [Ticket: PendingOperation] = [:]
     var queue = OperationQueue()

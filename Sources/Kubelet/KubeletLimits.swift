@@ -10,9 +10,12 @@ package struct KubeletLimits: Sendable, Equatable {
     package var podPartsMax = 256
     /// Images pulled at once; further pulls wait their turn.
     package var parallelPullsMax = 4
-    /// Runtime requests at once besides pulls and what waits for containers; further ones wait
-    /// their turn.
+    /// Runtime requests at once besides pulls, new sandboxes and what waits for containers; further
+    /// ones wait their turn.
     package var operationsInFlightMax = 64
+    /// Sandboxes that are made at once. With more, the first of many new Pods would get its
+    /// containers when the last has its sandbox.
+    package var sandboxesInFlightMax = 8
     /// Events that wait to be written; the newest are dropped beyond that.
     package var eventsWaitingMax = 256
     /// Events of one Pod in a burst, and the pace after it.

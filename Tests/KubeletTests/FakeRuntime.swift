@@ -237,7 +237,7 @@ struct FakeRuntime {
         for step in steps {
             switch step {
             case .directory(let path, _, _), .memoryDirectory(let path, _, _),
-                .emptyDirectory(let path, _):
+                .hugePageDirectory(let path, _, _), .emptyDirectory(let path, _):
                 directories.insert(path)
             case .file(let path, let content, _), .record(let path, let content):
                 files[path] = content
@@ -257,6 +257,11 @@ struct FakeRuntime {
         trace.append("runSandbox \(config.attempt)")
         if sandboxes.values.contains(where: { $0.podUID == config.podUID && $0.isReady }) {
             throw IllegalUse(description: "second ready sandbox for \(config.podName)")
+        }
+        if let users = config.namespaces.users,
+            sandboxes.values.contains(where: { $0.isReady && $0.users?.overlaps(users) == true })
+        {
+            throw IllegalUse(description: "\(config.podName) has the users of another sandbox")
         }
         let state = SandboxState(
             id: makeID("s"), podName: config.podName, podNamespace: config.podNamespace,

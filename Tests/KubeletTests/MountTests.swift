@@ -83,11 +83,10 @@ import Testing
     @Test(arguments: ["Enabled", "IfPossible"])
     func `what the runtime says that it can do is allowed, and told of the Node`(mode: String) {
         let world = World()
-        var facts = MachineFacts(
-            cpuMilli: 2_000, memoryBytes: 8 << 30, ephemeralStorageBytes: 100 << 30)
-        facts.runtime.handlers = [.init(name: "", hasRecursiveReadOnly: true)]
-        facts.runtime.hasGroupsPolicy = true
-        world.send(.machine(facts))
+        world.machine.runtime.handlers = [
+            .init(name: "", hasRecursiveReadOnly: true, hasUserNamespaces: false)
+        ]
+        world.machine.runtime.hasGroupsPolicy = true
         _ = start(
             pod(
                 volume: folder, mount: ["readOnly": true, "recursiveReadOnly": .string(mode)],
@@ -109,15 +108,6 @@ import Testing
             makePod(spec: ["securityContext": ["supplementalGroupsPolicy": "Strict"]]))
         #expect(
             world.pod("web")?.status["reason"] == "SupplementalGroupsPolicyNotSupported")
-    }
-
-    @Test func `users of its own are refused as long as the runtime has none`() {
-        let world = start(makePod(spec: ["hostUsers": false]))
-        #expect(world.sandboxes.isEmpty)
-        #expect(
-            world.events.contains {
-                $0.0 == "FailedCreatePodSandBox" && $0.1.contains("user namespaces")
-            })
     }
 
     @Test func `a qualified name that the kernel cannot hold is refused`() {
@@ -143,7 +133,8 @@ import Testing
     static let foreignVolumes: [(JSON, String)] = [
         (
             ["emptyDir": ["medium": "HugePages-2Mi"]],
-            "hugePages storage requested, but there is no resource request for huge pages"
+            "medium HugePages-2Mi: hugePages storage requested, but there is no resource request "
+                + "for huge pages"
         ),
         (["emptyDir": ["medium": "memory"]], "unknown storage medium \"memory\""),
         (

@@ -182,9 +182,11 @@ import Testing
         #expect(world.nodeWrites - before == 2)
     }
 
-    @Test func aRuntimeThatGoesAwayMakesTheNodeNotReady() {
+    @Test(arguments: [false, true])
+    func aRuntimeThatGoesAwayMakesTheNodeNotReady(isDaemonNew: Bool) {
         let world = World()
         world.run(for: .seconds(2))
+        if isDaemonNew { world.restartDaemon(hasRuntime: false) }
         world.send(.runtimeReady(false, message: "container runtime is down"))
         world.run(for: .seconds(29))
         #expect(world.objects[key].map(Node.init)?.isReady == true, "its Pods run on")

@@ -16,6 +16,7 @@ import Testing
             $0.limits.relistPeriod = .seconds(20)
             $0.staticPodSources = [.file]
         }
+        world.machine.runtime.handlers = [.withUserNamespaces]
         world.runtime.images.insert("busybox:2")
         world.runtime.execExitCodes["fail"] = 1
         world.faults = World.Faults(random: Random(seed: UInt64(seed) + 1_000), chance: 0.15)

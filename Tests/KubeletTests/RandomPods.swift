@@ -33,7 +33,11 @@ struct RandomPods {
             "priority": .integer(Int64(random.below(3))),
         ]
         if maybe(0.1) { spec["activeDeadlineSeconds"] = .integer(Int64(1 + random.below(100))) }
-        if maybe(0.1) { spec["hostNetwork"] = true }
+        if maybe(0.1) {
+            spec["hostNetwork"] = true
+        } else if maybe(0.5) {
+            spec["hostUsers"] = false
+        }
         if maybe(0.1) {
             spec["volumes"] = [["name": "cache", "emptyDir": ["sizeLimit": "1Mi"]]]
         }

@@ -99,6 +99,25 @@ import Testing
         #expect(world.illegal.isEmpty)
     }
 
+    @Test func `a URL that does not answer keeps its own Pods running, and no others`() {
+        let world = World { $0.staticPodSources = [.file, .http] }
+        world.runtime.images = ["busybox", "busybox:1"]
+        world.send(.staticPods(.file, [manifest(name: "filed")]))
+        world.send(.staticPods(.http, [manifest(name: "fetched")]))
+        world.apply(makePod())
+        world.run(for: .seconds(2))
+        #expect(running(world) == 3)
+        world.objects[ObjectKey(.pods, namespace: "default", name: "web")] = nil
+        world.restartDaemon()
+        world.send(.staticPods(.file, []))
+        world.run(for: .minutes(1))
+        #expect(world.runtime.sandboxes.values.map(\.podName) == ["fetched-machine-1"])
+        #expect(running(world) == 1)
+        world.send(.staticPods(.http, []))
+        world.run(for: .minutes(1))
+        #expect(world.runtime.sandboxes.isEmpty)
+    }
+
     @Test func theSameManifestToldAgainChangesNothing() {
         let world = world()
         world.send(.staticPods(.file, [manifest()]))

@@ -22,6 +22,15 @@ final class World {
     var core: KubeletCore
     let configuration: KubeletConfiguration
     var runtime = FakeRuntime()
+    /// What each daemon is told of the machine.
+    var machine: MachineFacts = {
+        var facts = MachineFacts(
+            cpuMilli: 2_000, memoryBytes: 8 << 30, ephemeralStorageBytes: 100 << 30)
+        facts.osImage = "Debian GNU/Linux 12 (bookworm)"
+        return facts
+    }() {
+        didSet { send(.machine(machine)) }
+    }
     var faults: Faults?
     var objects: [ObjectKey: JSON] = [:]
     var events: [(reason: String, message: String)] = []
@@ -97,17 +106,14 @@ final class World {
     }
 
     /// Starts the daemon: what it tells a fresh kubelet.
-    private func boot() {
-        var facts = MachineFacts(
-            cpuMilli: 2_000, memoryBytes: 8 << 30, ephemeralStorageBytes: 100 << 30)
-        facts.osImage = "Debian GNU/Linux 12 (bookworm)"
-        send(.machine(facts))
-        send(.runtimeReady(true, message: ""))
+    private func boot(hasRuntime: Bool = true) {
+        if hasRuntime { send(.machine(machine)) }
+        send(.runtimeReady(hasRuntime, message: hasRuntime ? "" : "container runtime is down"))
         if hasAPI { tellPods() }
     }
 
     /// The daemon dies and starts again; the containers run on.
-    func restartDaemon() {
+    func restartDaemon(hasRuntime: Bool = true) {
         pending.removeAll { delivery in
             switch delivery.delivery {
             case .exit, .kill, .fence: false
@@ -117,7 +123,7 @@ final class World {
         core = KubeletCore(configuration: configuration, random: Random(seed: 2))
         observed = []
         namespaces = []
-        boot()
+        boot(hasRuntime: hasRuntime)
     }
 
     func cutPower() {

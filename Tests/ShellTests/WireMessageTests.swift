@@ -46,6 +46,7 @@ import Testing
         #expect(RuntimeFeatures(WireMessage()) == RuntimeFeatures())
         var features = WireMessage()
         features.append(1, 1)
+        features.append(2, 1)
         var handler = WireMessage()
         handler.append(1, "runc")
         handler.append(2, features.bytes)
@@ -56,6 +57,7 @@ import Testing
         let read = RuntimeFeatures(status)
         #expect(read.handlers.map(\.name) == ["", "runc"])
         #expect(read.handlers.map(\.hasRecursiveReadOnly) == [false, true])
+        #expect(read.handlers.map(\.hasUserNamespaces) == [false, true])
         #expect(read.hasGroupsPolicy == true)
     }
 

@@ -8,6 +8,8 @@ struct ContainerBuilder {
     let paths: PodPaths
     let machine: MachineFacts
     let sources: PodSources
+    /// Nil with the machine's users.
+    let users: UserRange?
 
     private var podSecurity: JSON { pod.spec["securityContext"] ?? [:] }
 
@@ -24,6 +26,8 @@ struct ContainerBuilder {
         result.annotations[PodLabels.configurationSource] =
             pod.metadata.annotations[PodLabels.configurationSource] ?? "api"
         result.annotations[PodLabels.gracePeriod] = String(pod.terminationGracePeriodSeconds)
+        // In place of whatever the Pod's own annotations say.
+        result.annotations[PodLabels.users] = users?.text
         result.cgroup = cgroup
         result.cgroupParent = cgroup?.path ?? ""
         for entry in podSecurity["sysctls"]?.array ?? [] {
@@ -48,7 +52,7 @@ struct ContainerBuilder {
     var cgroup: CgroupSettings? {
         configuration.cgroup(ofPod: pod.uid).map { path in
             PodResources.cgroup(
-                of: pod, path: path, processesMax: configuration.podProcessesMax)
+                of: pod, on: machine, path: path, processesMax: configuration.podProcessesMax)
         }
     }
 
@@ -61,6 +65,7 @@ struct ContainerBuilder {
 
     private var namespaces: NamespaceOptions {
         var options = NamespaceOptions()
+        options.users = users
         if pod.usesHostNetwork { options.network = .machine }
         if pod.spec["hostIPC"]?.bool == true { options.ipc = .machine }
         if pod.spec["hostPID"]?.bool == true {

@@ -100,6 +100,7 @@ package struct LinuxResources: Sendable, Equatable {
     package var cpuPeriod: Int64
     package var memoryLimitBytes: Int64
     package var oomScoreAdjustment: Int64
+    package var hugePageLimits: [HugePages] = []
     /// Files of a version 2 control group and what is written to them.
     package var unified: [String: String] = [:]
     /// What the Pod's own group becomes with it, when a container that runs is changed.
@@ -129,6 +130,8 @@ package enum PreparationStep: Sendable, Equatable {
     case group(path: String, group: Int64, onlyOnMismatch: Bool)
     /// A tmpfs mounted on a folder, once; without a limit the kernel's own holds.
     case memoryDirectory(path: String, sizeLimit: Int64?, group: Int64?)
+    /// A hugetlbfs with pages of this size mounted on a folder, once.
+    case hugePageDirectory(path: String, pageBytes: Int64, group: Int64?)
     /// A file with this content, written in place, since containers have it mounted.
     case file(path: String, content: [UInt8], mode: UInt32)
     /// A file of the kubelet's own, for root alone. It is replaced as a whole, so that neither a

@@ -46,7 +46,7 @@ extension ContainerBuilder {
         guard mount["readOnly"]?.bool == true,
             ["Enabled", "IfPossible"].contains(mount["recursiveReadOnly"]?.string)
         else { return false }
-        return machine.runtime.hasRecursiveReadOnly(runtimeHandler)
+        return machine.runtime.handler(named: runtimeHandler)?.hasRecursiveReadOnly ?? false
     }
 
     /// The block devices that the container asks for (`volumeDevices`).

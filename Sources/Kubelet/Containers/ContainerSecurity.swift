@@ -28,8 +28,8 @@ extension ContainerBuilder {
         result.appArmor = profile(effective("appArmorProfile"))
         result.seLinux = label(effective("seLinuxOptions"))
         if !result.isPrivileged, own["procMount"]?.string != "Unmasked" {
-            result.maskedPaths = Self.maskedPaths
-            result.readOnlyPaths = Self.readOnlyPaths
+            result.maskedPaths = SecurityContext.usuallyMasked
+            result.readOnlyPaths = SecurityContext.usuallyReadOnly
         }
         if effective("runAsNonRoot")?.bool == true {
             try checkNotRoot(result.user, container, image, isSet: effective("runAsUser") != nil)
@@ -78,13 +78,16 @@ extension ContainerBuilder {
         return SecurityContext.Label(
             user: part("user"), role: part("role"), type: part("type"), level: part("level"))
     }
+}
 
-    private static let maskedPaths = [
+/// What of the machine a container that is not privileged does not see, and may not write to.
+extension SecurityContext {
+    package static let usuallyMasked = [
         "/proc/asound", "/proc/acpi", "/proc/interrupts", "/proc/kcore", "/proc/keys",
         "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats", "/proc/sched_debug",
         "/proc/scsi", "/sys/firmware", "/sys/devices/virtual/powercap",
     ]
-    private static let readOnlyPaths = [
+    package static let usuallyReadOnly = [
         "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger",
     ]
 }

@@ -47,8 +47,8 @@ struct FieldReference {
         case "cpu": fallback = Quantity(milli: allocatable.cpuMilli)
         case "memory": fallback = Quantity.zero + bytes(allocatable.memoryBytes)
         case "ephemeral-storage": fallback = bytes(allocatable.storageBytes)
-        // The machine offers none.
-        case _ where name.hasPrefix("hugepages-"): fallback = .zero
+        // A container has none but those that it asks for.
+        case _ where name.hasPrefix(HugePages.resourcePrefix): fallback = .zero
         default: return nil
         }
         let amount: Quantity

@@ -14,6 +14,9 @@ enum PodLabels {
     static let terminationMessagePolicy = "io.kubernetes.container.terminationMessagePolicy"
     static let gracePeriod = "io.kubernetes.pod.terminationGracePeriod"
 
+    /// podmesh's own: the ``UserRange`` of a sandbox.
+    static let users = "podmesh.io/users"
+
     static let configurationHash = "kubernetes.io/config.hash"
     static let configurationSource = "kubernetes.io/config.source"
     static let configurationSeen = "kubernetes.io/config.seen"

@@ -33,6 +33,7 @@ package struct CgroupSettings: Sendable, Equatable {
     package var cpuPeriod: Int64
     package var memoryLimitBytes: Int64?
     package var processesMax: Int64?
+    package var hugePageLimits: [HugePages] = []
 
     package init(
         path: String, cpuShares: Int64, cpuQuota: Int64?, cpuPeriod: Int64,
@@ -51,11 +52,15 @@ extension PodResources {
     /// The most memory that the Pod's containers may use together; nil when one has no limit.
     static func memoryLimit(of pod: Pod) -> Int64? { total(of: pod, "memory")?.value }
 
-    static func cgroup(of pod: Pod, path: String, processesMax: Int64?) -> CgroupSettings {
-        CgroupSettings(
+    static func cgroup(
+        of pod: Pod, on machine: MachineFacts, path: String, processesMax: Int64?
+    ) -> CgroupSettings {
+        var settings = CgroupSettings(
             path: path, cpuShares: shares(milli: NodeFit.request("cpu", pod)),
             cpuQuota: total(of: pod, "cpu").map { quota(milli: $0.milli) }, cpuPeriod: period,
             memoryLimitBytes: memoryLimit(of: pod), processesMax: processesMax)
+        settings.hugePageLimits = machine.hugePageLimits { NodeFit.request($0, pod) }
+        return settings
     }
 
     /// `status.resources`: what the Pod's cgroup says, which has a limit only where all containers

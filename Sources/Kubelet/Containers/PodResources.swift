@@ -46,6 +46,9 @@ enum PodResources {
         if machine.hasUnifiedCgroups { result.unified["memory.oom.group"] = "1" }
         if machine.hasSwapLimits { result.unified["memory.swap.max"] = "0" }
         if limit != .zero { result.cpuQuota = quota(milli: limit.milli) }
+        result.hugePageLimits = machine.hugePageLimits {
+            (container.limits[$0] ?? whole?.limits[$0])?.value
+        }
         return result
     }
 

@@ -81,6 +81,9 @@ package struct NamespaceOptions: Sendable, Equatable {
     package var ipc: Mode
     /// The container that mode `target` means.
     package var targetID = ""
+    /// Nil for the machine's users. With others, all mounts show the owners of files by the same
+    /// numbers as the machine does.
+    package var users: UserRange?
 
     package init(network: Mode = .pod, processes: Mode = .container, ipc: Mode = .pod) {
         self.network = network

@@ -50,7 +50,7 @@ extension PodLifecycle {
         strays.containers += states.filter { state in
             !known.contains(state.name) && !strays.sandboxes.contains(state.sandboxID)
         }.map(\.id)
-        if let newest = ordered.first, !newest.isReady {
+        if let newest = ordered.first, !newest.isReady || newest.users != turn.users {
             // In another sandbox only those run again whose policy says so.
             for index in containers.indices { containers[index].mustRunAgain = false }
             loseSandbox(&turn)
@@ -230,7 +230,9 @@ extension PodLifecycle {
         _ sandboxes: [SandboxState], _ turn: inout PodTurn
     ) {
         if sandbox.phase == .none {
-            let newest = sandboxes.filter(\.isReady).max { $0.attempt < $1.attempt }
+            // One that an earlier daemon asked for may have users that are another Pod's by now.
+            let newest = sandboxes.filter { $0.isReady && $0.users == turn.users }
+                .max { $0.attempt < $1.attempt }
             guard let newest, stage == .active else { return }
             turn.marks.append("sandbox adopted after a lost answer")
             sandbox.phase = .ready

@@ -235,10 +235,18 @@ extension PodLifecycle {
 
     /// Why the runtime need not be asked for a sandbox.
     private func sandboxFault(_ turn: PodTurn) -> String? {
-        guard !pod.usesHostNetwork else { return nil }
-        if pod.spec["hostUsers"]?.bool == false {
-            return "can't set `spec.hostUsers: false`, runtime does not support user namespaces"
+        if pod.hasOwnUsers {
+            // A runtime that knows nothing of them would give the Pod the machine's users.
+            let handler = builder(turn).runtimeHandler
+            guard turn.machine.runtime.handler(named: handler)?.hasUserNamespaces == true else {
+                return "can't set `spec.hostUsers: false`, RuntimeClass handler \"\(handler)\" "
+                    + "does not support user namespaces"
+            }
+            guard turn.users != nil else {
+                return "could not find an empty slot to allocate a user namespace"
+            }
         }
+        guard !pod.usesHostNetwork else { return nil }
         let name = PodNames.sandboxHostname(
             pod, clusterDomain: turn.configuration.clusterDomain)
         let (length, limit) = (name.utf8.count, PodNames.kernelNameMax)

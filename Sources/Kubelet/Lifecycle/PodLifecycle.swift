@@ -245,7 +245,7 @@ struct PodLifecycle: Sendable {
     func builder(_ turn: PodTurn) -> ContainerBuilder {
         ContainerBuilder(
             pod: grantedPod, configuration: turn.configuration, paths: paths,
-            machine: turn.machine, sources: turn.sources)
+            machine: turn.machine, sources: turn.sources, users: turn.users)
     }
 
     private mutating func clearStrays(_ turn: inout PodTurn) {

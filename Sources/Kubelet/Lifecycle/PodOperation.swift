@@ -102,6 +102,8 @@ struct PodTurn {
     var heldVolumes: [String: Int64?] = [:]
     /// Nobody else has to end before the Pod starts.
     var hasRoom = true
+    /// What is set aside for the Pod's user namespace.
+    var users: UserRange?
     var imageAccess = ImageAccess()
     /// What the Pod's containers used when the machine was last looked at, by name.
     var usage: [String: ContainerStatistics] = [:]

@@ -28,10 +28,11 @@ struct NodeFit {
     let node: Node?
 
     func shortages(of pod: Pod, beside others: [Pod]) -> [Shortage] {
-        let capacities = Self.capacities(machine) + extended + [("pods", Int64(podsMax))]
+        let known = (Self.capacities(machine) + extended).filter { $0.amount > 0 }
+        let capacities = known + hugePages(for: pod) + [("pods", Int64(podsMax))]
         return capacities.compactMap { resource, capacity in
             let requested = Self.request(resource, pod)
-            guard requested > 0, capacity > 0 else { return nil }
+            guard requested > 0 else { return nil }
             let used = others.map { Self.request(resource, $0) }.total
             guard requested + used > capacity else { return nil }
             return Shortage(
@@ -73,6 +74,13 @@ struct NodeFit {
             ("cpu", machine.cpuMilli), ("memory", machine.allocatableMemoryBytes),
             ("ephemeral-storage", machine.allocatableStorageBytes),
         ]
+    }
+
+    /// What the machine has of the sizes that a Pod asks for, which may be nothing.
+    private func hugePages(for pod: Pod) -> [(resource: String, amount: Int64)] {
+        HugePages.resources(of: pod).map { resource in
+            (resource, machine.hugePages.first { $0.resource == resource }?.bytes ?? 0)
+        }
     }
 
     /// What the Node has besides. What it does not know is no reason to refuse a Pod
@@ -121,7 +129,10 @@ struct NodeFit {
 }
 
 extension MachineFacts {
-    /// Kubernetes keeps 100 MiB of memory and a tenth of the disk from Pods (hard eviction).
-    var allocatableMemoryBytes: Int64 { max(0, memoryBytes - 100 * 1_024 * 1_024) }
+    /// Kubernetes keeps 100 MiB of memory and a tenth of the disk from Pods (hard eviction). Huge
+    /// pages are a resource of their own.
+    var allocatableMemoryBytes: Int64 {
+        max(0, memoryBytes - hugePages.map(\.bytes).total - 100 * 1_024 * 1_024)
+    }
     var allocatableStorageBytes: Int64 { ephemeralStorageBytes / 10 * 9 }
 }

@@ -125,15 +125,15 @@ struct NodeReporter: Sendable {
         into out: inout Outbox<KubeletEffect>
     ) {
         notReadySince = isReady ? nil : notReadySince ?? now
-        guard let node, machine != nil else { return }
-        configureNetwork(now, &tickets, &out)
+        guard let node else { return }
+        if machine != nil { configureNetwork(now, &tickets, &out) }
         guard !isHoldingBack(node, now) else { return }
         guard writeTicket == nil, writeRetry.isDue(now),
             lastWrite.map({ now - $0 >= limits.nodeStatusSpacing }) ?? true,
             isStale || lastWrite.map({ now - $0 >= limits.nodeStatusPeriod }) ?? true
         else { return }
         isStale = false
-        guard let machine, let write = nextWrite(node, machine, now, wall) else { return }
+        guard let write = nextWrite(node, now, wall) else { return }
         let ticket = tickets.next()
         writeTicket = ticket
         lastWrite = now
@@ -162,8 +162,13 @@ struct NodeReporter: Sendable {
     }
 
     private mutating func nextWrite(
-        _ node: Node?, _ machine: MachineFacts, _ now: Instant, _ wall: WallTime
+        _ node: Node?, _ now: Instant, _ wall: WallTime
     ) -> ObjectWrite? {
+        guard let machine else {
+            // The runtime has never answered. A Node from before must not go on taking Pods.
+            guard let node else { return nil }
+            return write(["conditions": .array(conditions(node, wall))], of: node, now, wall)
+        }
         let desired = status(machine, node, wall)
         isWritingStatus = false
         guard let node else {
@@ -184,6 +189,13 @@ struct NodeReporter: Sendable {
         if !(node.json["metadata"]?["labels"] ?? [:]).says(wanted) {
             return .patch(node.key, ["metadata": ["labels": wanted]])
         }
+        return write(desired, of: node, now, wall)
+    }
+
+    /// Nil when that was said a short while ago.
+    private mutating func write(
+        _ desired: JSON, of node: Node, _ now: Instant, _ wall: WallTime
+    ) -> ObjectWrite? {
         let isPeriodOver = lastWrite.map { now - $0 >= limits.nodeStatusPeriod } ?? true
         guard desired != sent || isPeriodOver else { return nil }
         sent = desired
@@ -272,17 +284,17 @@ struct NodeReporter: Sendable {
     private func resources(_ machine: MachineFacts, isAllocatable: Bool) -> JSON {
         let milli = machine.cpuMilli
         let memory = isAllocatable ? machine.allocatableMemoryBytes : machine.memoryBytes
-        return [
+        var result: JSON = [
             "cpu": .string(milli % 1_000 == 0 ? String(milli / 1_000) : "\(milli)m"),
             "ephemeral-storage": .string(
                 isAllocatable
                     ? String(machine.allocatableStorageBytes)
                     : "\(machine.ephemeralStorageBytes / 1_024)Ki"),
-            "hugepages-1Gi": "0",
-            "hugepages-2Mi": "0",
             "memory": .string("\(memory / 1_024)Ki"),
             "pods": .string(String(limits.podsMax)),
         ]
+        for pages in machine.hugePages { result[pages.resource] = .string(pages.amount) }
+        return result
     }
 
     /// Why the machine takes no Pods, nil when it does.

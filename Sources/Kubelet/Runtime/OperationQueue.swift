@@ -1,7 +1,8 @@
 import Base
 
-/// Runtime requests that wait for their turn: pulls among themselves, all others together. Those
-/// that wait for containers go out at once: however many of these hang, the others have their turn.
+/// Runtime requests that wait for their turn: pulls among themselves, new sandboxes among
+/// themselves, all others together. Those that wait for containers go out at once: however many of
+/// these hang, the others have their turn.
 struct OperationQueue: Sendable {
     private struct Lane: Sendable {
         var running: Set<Ticket> = []
@@ -9,33 +10,43 @@ struct OperationQueue: Sendable {
     }
 
     private var pulls = Lane()
+    private var sandboxes = Lane()
     private var others = Lane()
 
     /// How many requests the runtime works at, besides those that wait for containers.
-    var running: (pulls: Int, others: Int) { (pulls.running.count, others.running.count) }
+    var running: (pulls: Int, sandboxes: Int, others: Int) {
+        (pulls.running.count, sandboxes.running.count, others.running.count)
+    }
 
     mutating func add(_ ticket: Ticket, _ request: RuntimeRequest, for operation: PodOperation) {
         if operation.isPull {
             pulls.waiting.append((ticket, request, false))
+        } else if operation == .runSandbox {
+            sandboxes.waiting.append((ticket, request, false))
         } else {
             others.waiting.append((ticket, request, operation.isPatient))
         }
     }
 
     mutating func finish(_ ticket: Ticket) {
-        if pulls.running.remove(ticket) == nil { others.running.remove(ticket) }
+        pulls.running.remove(ticket)
+        sandboxes.running.remove(ticket)
+        others.running.remove(ticket)
     }
 
     /// Hands out what may run now, in the order of arrival.
     mutating func start(_ limits: KubeletLimits, _ perform: (Ticket, RuntimeRequest) -> Void) {
         Self.start(&pulls, limits.parallelPullsMax, perform)
         Self.start(&others, limits.operationsInFlightMax, perform)
+        Self.start(&sandboxes, limits.sandboxesInFlightMax, perform)
     }
 
     private static func start(
         _ lane: inout Lane, _ limit: Int, _ perform: (Ticket, RuntimeRequest) -> Void
     ) {
-        guard !lane.waiting.isEmpty else { return }
+        guard lane.running.count < limit || lane.waiting.contains(where: \.isPatient),
+            !lane.waiting.isEmpty
+        else { return }
         let waiting = lane.waiting
         lane.waiting = []
         for entry in waiting {

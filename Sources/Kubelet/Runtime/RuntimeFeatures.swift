@@ -8,10 +8,13 @@ package struct RuntimeFeatures: Sendable, Equatable {
         package var name: String
         /// Whether what is mounted below a read-only mount can be made read-only too.
         package var hasRecursiveReadOnly: Bool
+        /// Whether Pods can have users of their own, and mounts that show files as theirs.
+        package var hasUserNamespaces: Bool
 
-        package init(name: String, hasRecursiveReadOnly: Bool) {
+        package init(name: String, hasRecursiveReadOnly: Bool, hasUserNamespaces: Bool) {
             self.name = name
             self.hasRecursiveReadOnly = hasRecursiveReadOnly
+            self.hasUserNamespaces = hasUserNamespaces
         }
     }
 
@@ -21,12 +24,9 @@ package struct RuntimeFeatures: Sendable, Equatable {
 
     package init() {}
 
-    func hasRecursiveReadOnly(_ handler: String) -> Bool {
-        handlers.first { $0.name == handler }?.hasRecursiveReadOnly ?? false
-    }
+    func handler(named name: String) -> Handler? { handlers.first { $0.name == name } }
 
-    /// Adds `runtimeHandlers` and `features` to a Node's status. Pods get no user namespaces from
-    /// this kubelet, whatever the runtime can do.
+    /// Adds `runtimeHandlers` and `features` to a Node's status.
     func add(to status: inout JSON) {
         if !handlers.isEmpty {
             status["runtimeHandlers"] = .array(
@@ -34,7 +34,7 @@ package struct RuntimeFeatures: Sendable, Equatable {
                     var json: JSON = [
                         "features": [
                             "recursiveReadOnlyMounts": .bool(handler.hasRecursiveReadOnly),
-                            "userNamespaces": false,
+                            "userNamespaces": .bool(handler.hasUserNamespaces),
                         ]
                     ]
                     if !handler.name.isEmpty { json["name"] = .string(handler.name) }

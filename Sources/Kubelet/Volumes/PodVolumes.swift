@@ -149,10 +149,9 @@ struct PodVolumes {
         _ source: JSON, _ path: String
     ) throws(ConfigurationError) -> PreparationStep {
         let medium = source["medium"]?.string ?? ""
-        // The machine offers none, so no Pod that asks for some is placed here.
-        guard !medium.hasPrefix("HugePages") else {
-            throw ConfigurationError(
-                "hugePages storage requested, but there is no resource request for huge pages")
+        if medium.hasPrefix("HugePages") {
+            let pageBytes = try HugePages.pageBytes(ofMedium: medium, in: pod)
+            return .hugePageDirectory(path: path, pageBytes: pageBytes, group: group)
         }
         if medium.isEmpty { return .emptyDirectory(path: path, group: group) }
         guard medium == "Memory" else {

@@ -99,6 +99,8 @@ extension MachineConfiguration {
         try reader.section("control") { section throws(ConfigurationError) in
             control.defaultTolerationSeconds = try section.integer(
                 "defaultTolerationSeconds", or: control.defaultTolerationSeconds, in: 0...86_400)
+            control.terminatedPods = try section.integer(
+                "terminatedPods", or: control.terminatedPods, in: 0...10_000_000)
         }
         try readFencing(reader)
         try readAudit(reader)
@@ -172,6 +174,10 @@ extension MachineConfiguration {
         kubelet.logFiles = try section.integer("logFiles", or: kubelet.logFiles, in: 2...1_000)
         kubelet.podProcesses = try section.integer(
             "podProcesses", or: kubelet.podProcesses, in: 0...4_194_304)
+        kubelet.firstPodUser = try section.integer(
+            "firstPodUser", or: kubelet.firstPodUser, in: 65_536...(1 << 31))
+        kubelet.usersPerPod = try section.integer(
+            "usersPerPod", or: kubelet.usersPerPod, in: 65_536...(1 << 30))
         kubelet.allowedUnsafeSysctls = try section.strings("allowedUnsafeSysctls")
         kubelet.shutdownGracePeriodSeconds = try section.integer(
             "shutdownGracePeriodSeconds", or: kubelet.shutdownGracePeriodSeconds, in: 0...3_600)

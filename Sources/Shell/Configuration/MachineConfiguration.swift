@@ -106,6 +106,10 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var logFiles = 5
         /// Processes and threads of one Pod; 0 is without limit.
         package var podProcesses = 0
+        /// For Pods with `hostUsers: false`: the lowest number of the machine that stands for one
+        /// of their users and groups, and how many each Pod has.
+        package var firstPodUser = 65_536
+        package var usersPerPod = 65_536
         /// How long Pods may take to end when the machine is switched off in order, and what of
         /// that is kept for the critical ones, which end last.
         package var shutdownGracePeriodSeconds = 30
@@ -146,5 +150,7 @@ package struct MachineConfiguration: Sendable, Equatable {
     package struct Control: Sendable, Equatable {
         /// How long a Pod without a toleration of its own stays bound to a machine that failed.
         package var defaultTolerationSeconds = 0
+        /// How many Pods that have ended stay (`terminated-pod-gc-threshold`); 0 for all.
+        package var terminatedPods = 12_500
     }
 }

@@ -38,6 +38,7 @@ extension DaemonConfiguration {
             zones: ZoneFolder.zones)
         control.dnsPort = machine.dns.port
         control.fencing = fencing
+        control.terminatedPodsMax = machine.control.terminatedPods
         self.init(
             name: machine.name, address: machine.address, apiPort: UInt16(machine.api.port),
             meshPort: UInt16(machine.mesh.port), raftPort: UInt16(machine.raft.port),
@@ -72,6 +73,8 @@ extension DaemonConfiguration {
         kubelet.limits.containerLogFilesMax = machine.kubelet.logFiles
         kubelet.podProcessesMax =
             machine.kubelet.podProcesses == 0 ? nil : Int64(machine.kubelet.podProcesses)
+        kubelet.firstPodUser = UInt32(machine.kubelet.firstPodUser)
+        kubelet.usersPerPod = UInt32(machine.kubelet.usersPerPod)
         kubelet.allowedUnsafeSysctls = machine.kubelet.allowedUnsafeSysctls
         return kubelet
     }

@@ -26,6 +26,7 @@ extension MachineFacts {
             && file("/sys/fs/cgroup\(ownGroup)/memory.swap.max") != nil
         facts.swapBytes = (MachineStatistics.fields("/proc/meminfo")["SwapTotal:"]?.first ?? 0)
             * 1_024
+        facts.hugePages = hugePages(in: "/sys/kernel/mm/hugepages")
         facts.resolver = DNSConfiguration.machine()
         facts.hostsFile = file("/etc/hosts") ?? ""
         let product = line("/sys/class/dmi/id/product_uuid")
@@ -36,6 +37,16 @@ extension MachineFacts {
             facts.architecture = goArchitecture(text(&system.machine))
         }
         return facts
+    }
+
+    /// The folder has one like `hugepages-2048kB` for each size.
+    package static func hugePages(in folder: String) -> [HugePages] {
+        ((try? FileTree.entries(of: folder)) ?? []).compactMap { name in
+            guard let kibibytes = Int64(name.filter(\.isNumber)),
+                let count = Int64(line("\(folder)/\(name)/nr_hugepages"))
+            else { return nil }
+            return HugePages(pageBytes: kibibytes << 10, bytes: count * (kibibytes << 10))
+        }
     }
 
     /// The value of PRETTY_NAME (os-release(5)).

@@ -61,7 +61,7 @@ package struct StaticPodWatch {
         while !Task.isCancelled {
             do {
                 let answer = try await HTTPProbe.get(action, bytesMax: Self.bytesMax)
-                if case .http(200, let body) = answer, !body.isEmpty, body != last {
+                if case .http(200, let body) = answer, body != last {
                     last = body
                     tell(.http, [body])
                 }

@@ -17,8 +17,13 @@ final class FakeRuntime: Sendable {
     private let accepted: NIOLockedValueBox<Int>
     private let answered: NIOLockedValueBox<Int>
 
-    init(at path: String, message: [UInt8], manner: Manner) async throws {
+    /// - Parameter path: empty for a free port of 127.0.0.1.
+    init(at path: String = "", message: [UInt8], manner: Manner) async throws {
         self.path = path
+        let address =
+            try path.isEmpty
+            ? SocketAddress(ipAddress: "127.0.0.1", port: 0)
+            : SocketAddress(unixDomainSocketPath: path)
         let accepted = NIOLockedValueBox(0)
         self.accepted = accepted
         let answered = NIOLockedValueBox(0)
@@ -31,9 +36,10 @@ final class FakeRuntime: Sendable {
                         FrameServer(message: message, manner: manner, answered: answered))
                 }
             }
-            .bind(unixDomainSocketPath: path).get()
+            .bind(to: address).get()
     }
 
+    var port: UInt16 { UInt16(channel.localAddress?.port ?? 0) }
     /// How many connections were made so far.
     var connections: Int { accepted.withLockedValue { $0 } }
     /// How many requests it has answered.

@@ -268,6 +268,18 @@ import Testing
         _ = try await client.perform(removal).get()
     }
 
+    @Test func `huge pages are counted by their sizes`() async throws {
+        for (size, count) in [("2048kB", "16\n"), ("1048576kB", "0\n")] {
+            let file = path("pages/hugepages-\(size)/nr_hugepages")
+            try await prepare(.file(path: file, content: Array(count.utf8), mode: 0o644))
+        }
+        #expect(
+            MachineFacts.hugePages(in: path("pages")) == [
+                HugePages(pageBytes: 1 << 30, bytes: 0),
+                HugePages(pageBytes: 2 << 20, bytes: 32 << 20),
+            ])
+    }
+
     @Test func `files that nobody answers for hold back no other Pod`() async throws {
         let client = client
         let (pipe, other) = (path("pipe"), path("other"))

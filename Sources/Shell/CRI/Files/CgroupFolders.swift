@@ -25,7 +25,7 @@ package enum CgroupFolders {
                 continue
             }
             for (controller, values) in legacyValues(settings)
-            where hierarchy.controllers.contains(controller) {
+            where hierarchy.controllers.contains(controller) && !values.isEmpty {
                 try PodFiles.makeDirectories(group, mode: 0o755)
                 for (file, value) in values { try write(value, to: "\(group)/\(file)") }
             }
@@ -122,16 +122,28 @@ package enum CgroupFolders {
             ),
             ("memory", [("memory.limit_in_bytes", "\(settings.memoryLimitBytes ?? -1)")]),
             ("pids", [("pids.max", settings.processesMax.map { "\($0)" } ?? "max")]),
+            ("hugetlb", hugePageValues(settings, suffix: "limit_in_bytes")),
         ]
+    }
+
+    /// Pages that are only reserved count, too; else a Pod could keep all of them from the others.
+    private static func hugePageValues(
+        _ settings: CgroupSettings, suffix: String
+    ) -> [(file: String, value: String)] {
+        settings.hugePageLimits.flatMap { limit in
+            ["", "rsvd."].map { ("hugetlb.\(limit.kernelName).\($0)\(suffix)", "\(limit.bytes)") }
+        }
     }
 
     private static func makeUnified(
         _ group: String, in root: String, _ parts: [String], _ settings: CgroupSettings
     ) throws {
-        // A hybrid layout's version 2 has no controllers.
+        // A hybrid layout's version 2 has only the controllers that version 1 has left.
         let offered = try SystemFile.text(of: "\(root)/cgroup.controllers")
         let controllers = Set(offered.split { $0 == " " || $0 == "\n" })
-        let wanted = ["cpu", "memory", "pids"].filter { controllers.contains($0[...]) }
+        let hugePages = hugePageValues(settings, suffix: "max")
+        let wanted = (["cpu", "memory", "pids"] + (hugePages.isEmpty ? [] : ["hugetlb"]))
+            .filter { controllers.contains($0[...]) }
         guard !wanted.isEmpty else { return }
         try PodFiles.makeDirectories(group, mode: 0o755)
         var above = root
@@ -144,12 +156,13 @@ package enum CgroupFolders {
         // Shares from 2 to 262,144 become weights from 1 to 10,000.
         let weight = 1 + (max(2, settings.cpuShares) - 2) * 9_999 / 262_142
         let quota = settings.cpuQuota.map { "\($0)" } ?? "max"
-        let values = [
+        var values = [
             ("cpu", "cpu.weight", "\(weight)"),
             ("cpu", "cpu.max", "\(quota) \(settings.cpuPeriod)"),
             ("memory", "memory.max", settings.memoryLimitBytes.map { "\($0)" } ?? "max"),
             ("pids", "pids.max", settings.processesMax.map { "\($0)" } ?? "max"),
         ]
+        values += hugePages.map { ("hugetlb", $0.file, $0.value) }
         for (controller, file, value) in values where wanted.contains(controller) {
             try write(value, to: "\(group)/\(file)")
         }

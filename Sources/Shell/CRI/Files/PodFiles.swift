@@ -16,7 +16,11 @@ enum PodFiles {
             // Changing the group clears the bit that hands it on.
             try setMode(path, mode)
         case .memoryDirectory(let path, let sizeLimit, let group):
-            try makeMemoryDirectory(path, sizeLimit: sizeLimit, group: group)
+            let size = sizeLimit.map { ["size=\($0)"] } ?? []
+            // Older kernels know no memory that stays off the disk whatever happens.
+            try mountOnce("tmpfs", at: path, group: group, options: [size + ["noswap"], size])
+        case .hugePageDirectory(let path, let pageBytes, let group):
+            try mountOnce("hugetlbfs", at: path, group: group, options: [["pagesize=\(pageBytes)"]])
         case .file(let path, let content, let mode):
             try makeDirectories(parent(of: path), mode: 0o755)
             // A full disk would leave nothing of it to the containers that have it mounted.
@@ -77,20 +81,18 @@ enum PodFiles {
         guard rename(fresh, path) == 0 else { throw SystemError("make folder \(path)") }
     }
 
-    /// A tmpfs, mounted once. As everywhere in memory, only its owner may remove a file.
-    private static func makeMemoryDirectory(
-        _ path: String, sizeLimit: Int64?, group: Int64?
+    /// Mounts a file system in memory, with the first options that the kernel takes. As everywhere
+    /// in memory, only its owner may remove a file.
+    private static func mountOnce(
+        _ type: String, at path: String, group: Int64?, options choices: [[String]]
     ) throws {
         try makeDirectories(path, mode: 0o777)
         guard try status(path).device == status(parent(of: path)).device else { return }
-        var options = "mode=\(group == nil ? "01777" : "03777")"
-        if let sizeLimit { options += ",size=\(sizeLimit)" }
-        if let group { options += ",gid=\(group)" }
-        // Older kernels know no memory that stays off the disk whatever happens.
-        let isMounted = [options + ",noswap", options].contains { (options: String) in
-            mount("tmpfs", path, "tmpfs", 0, options) == 0
+        let rights = group.map { ["mode=03777", "gid=\($0)"] } ?? ["mode=01777"]
+        let isMounted = choices.contains { options in
+            mount(type, path, type, 0, (rights + options).joined(separator: ",")) == 0
         }
-        guard isMounted else { throw SystemError("mount memory at \(path)") }
+        guard isMounted else { throw SystemError("mount \(type) at \(path)") }
     }
 
     /// Mounted once. A server that does not answer holds a thread for no longer than this; the

@@ -54,6 +54,12 @@ extension Runtime_V1_NamespaceOption {
         pid = Runtime_V1_NamespaceMode(namespaces.processes)
         ipc = Runtime_V1_NamespaceMode(namespaces.ipc)
         targetID = namespaces.targetID
+        guard let users = namespaces.users else { return }
+        // CRI `UserNamespace`, whose mode is POD where none is given.
+        var options = WireMessage()
+        options.append(2, WireMessage(users).bytes)
+        options.append(3, WireMessage(users).bytes)
+        add(5, options)
     }
 }
 
@@ -115,7 +121,7 @@ extension Runtime_V1_ContainerConfig {
                 $0.value = Data(variable.bytes)
             }
         }
-        mounts = container.mounts.map(Runtime_V1_Mount.init)
+        mounts = container.mounts.map { Runtime_V1_Mount($0, users: container.namespaces.users) }
         for device in container.devices { add(8, WireMessage(device)) }
         labels = container.labels
         annotations = container.annotations
@@ -155,6 +161,20 @@ extension WireMessage {
         append(4, label.level)
     }
 
+    /// CRI `IDMapping`, whose `container_id` is zero.
+    fileprivate init(_ users: UserRange) {
+        self.init()
+        append(1, UInt64(users.first))
+        append(3, UInt64(users.count))
+    }
+
+    /// CRI `HugepageLimit`.
+    fileprivate init(_ limit: HugePages) {
+        self.init()
+        append(1, limit.kernelName)
+        append(2, UInt64(clamping: limit.bytes))
+    }
+
     /// CRI `Device`.
     fileprivate init(_ device: Device) {
         self.init()
@@ -172,6 +192,7 @@ extension Runtime_V1_LinuxContainerResources {
         cpuShares = resources.cpuShares
         memoryLimitInBytes = resources.memoryLimitBytes
         oomScoreAdj = resources.oomScoreAdjustment
+        for limit in resources.hugePageLimits { add(8, WireMessage(limit)) }
         for (file, value) in resources.unified.sorted(by: { $0.key < $1.key }) {
             var entry = WireMessage()
             entry.append(1, file)
@@ -182,11 +203,15 @@ extension Runtime_V1_LinuxContainerResources {
 }
 
 extension Runtime_V1_Mount {
-    init(_ mount: Mount) {
+    init(_ mount: Mount, users: UserRange?) {
         self.init()
         hostPath = mount.hostPath
         containerPath = mount.containerPath
         readonly = mount.readOnly
+        if let users {
+            add(6, WireMessage(users))
+            add(7, WireMessage(users))
+        }
         if mount.isRecursivelyReadOnly { add(8, 1) }
         propagation =
             switch mount.propagation {

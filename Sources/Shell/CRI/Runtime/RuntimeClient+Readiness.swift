@@ -52,7 +52,9 @@ extension RuntimeFeatures {
     package init(_ status: WireMessage) {
         self.init()
         handlers = status.messages(3).map {
-            Handler(name: $0.text(1), hasRecursiveReadOnly: $0.message(2).number(1) != 0)
+            Handler(
+                name: $0.text(1), hasRecursiveReadOnly: $0.message(2).number(1) != 0,
+                hasUserNamespaces: $0.message(2).number(2) != 0)
         }
         hasGroupsPolicy = status.messages(4).last.map { $0.number(1) != 0 }
     }

@@ -1,0 +1,39 @@
+import Base
+import JSON
+import Kubelet
+import Objects
+import Testing
+
+/// How much the runtime is asked for at a time.
+@Suite struct OperationQueueTests {
+    @Test func `the first of many new Pods runs before the last has its sandbox`() {
+        let world = World()
+        let names = (1...40).map { "app-\($0)" }
+        for name in names { world.apply(makePod(name)) }
+        while world.starts.isEmpty, world.now < .zero + .seconds(5) {
+            world.run(for: .milliseconds(1))
+        }
+        #expect((8...16).contains(world.sandboxes.count))
+        world.run(for: .seconds(1))
+        #expect(names.allSatisfy { world.pod($0)?.phase == "Running" })
+    }
+
+    @Test(arguments: [1, 3])
+    func `only so many images are pulled at a time, and all of them in the end`(limit: Int) {
+        let world = World { $0.limits.parallelPullsMax = limit }
+        let names = (1...5).map { "app-\($0)" }
+        for name in names {
+            world.runtime.registry.insert("\(name):1")
+            let container: JSON = ["name": "main", "image": .string("\(name):1")]
+            world.apply(makePod(name, spec: ["containers": [container]]))
+        }
+        var most = 0
+        for _ in 0..<2_000 {
+            world.run(for: .microseconds(500))
+            let pulls = world.core.queueSizes.first { $0.name == "kubelet.pulls" }
+            most = max(most, pulls?.size ?? 0)
+        }
+        #expect(most == limit)
+        #expect(names.allSatisfy { world.pod($0)?.phase == "Running" })
+    }
+}
