@@ -69,6 +69,10 @@ package struct DaemonLimits: Sendable, Equatable {
     package var pendingBytesMax = 128 * 1_024 * 1_024
     /// Open watches; beyond it clients get 429.
     package var watchesMax = 20_000
+    /// Of those, what one user who is no administrator may have.
+    package var watchesPerUserMax = 10_000
+    /// Scans at a time, of all limited priority levels together; each level has one at least.
+    package var scanSeats = 8
     /// How long a client's request may wait for the log before it gets 504.
     package var requestTimeout = Span.seconds(30)
     /// How long a controller's or kubelet's write may wait before it is told to retry.

@@ -40,6 +40,7 @@ extension DaemonCore {
     /// Takes other priority levels into account when there are any.
     private mutating func shareSeats(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         guard let levels = api.changedLevels(store.snapshot) else { return }
+        beginScans(scans.configure(levels), at: now, into: &out)
         for next in fairness.configure(levels) {
             guard let request = unpark(next) else { continue }
             admit(next, request, at: now, into: &out)

@@ -95,8 +95,11 @@ extension DaemonCore {
             operations: operations, nil, at: now)
     }
 
-    mutating func onCancelled(_ ticket: Ticket) {
+    mutating func onCancelled(
+        _ ticket: Ticket, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
         watches.remove(ticket)
+        beginScans(scans.cancel(ticket), at: now, into: &out)
         forgetSeat(of: ticket)
         // A transaction that is under way goes on; only its answer is of no use any more.
         if let number = pending.number(ofClient: ticket) { pending.remove(number) }
@@ -141,12 +144,17 @@ extension DaemonCore {
         let count = pending.countEvaluation(number)
         switch entry.origin {
         case .client(let ticket, let request):
-            if MachineContacts.matter(to: request) { api.contacts = machineContacts(at: now) }
-            if APICore.isAboutHealth(request) { api.hasLeader = raft.leader != nil }
+            guard !api.isScan(request, of: store.snapshot) else {
+                pending.remove(number)
+                return queueScan(ticket, request, at: now, into: &out)
+            }
+            prepareAPI(for: request, at: now)
             let outcome = api.handle(
                 request, snapshot: snapshot(for: request), at: wallTime,
                 after: pending.answers(for: number))
-            perform(outcome, number, ticket, evaluations: count, at: now, into: &out)
+            perform(
+                outcome, number, ticket, of: request.credential, evaluations: count, at: now,
+                into: &out)
         case .control(_, let write):
             let user = UserInfo.system("kube-controller-manager")
             let outcome = api.handle(
@@ -179,8 +187,14 @@ extension DaemonCore {
         }
     }
 
+    /// Tells the API what a request needs besides the Store.
+    mutating func prepareAPI(for request: APIRequest, at now: Instant) {
+        if MachineContacts.matter(to: request) { api.contacts = machineContacts(at: now) }
+        if APICore.isAboutHealth(request) { api.hasLeader = raft.leader != nil }
+    }
+
     /// A list that goes on reads the revision it began with, as far as that is remembered.
-    private func snapshot(for request: APIRequest) -> Snapshot {
+    func snapshot(for request: APIRequest) -> Snapshot {
         // Without a query it cannot be one that goes on.
         guard !request.query.isEmpty,
             case .exactly(let revision) = api.requirement(of: request)
@@ -191,8 +205,8 @@ extension DaemonCore {
     }
 
     private mutating func perform(
-        _ outcome: APIOutcome, _ number: Ticket, _ ticket: Ticket, evaluations: Int,
-        at now: Instant, into out: inout Outbox<DaemonEffect>
+        _ outcome: APIOutcome, _ number: Ticket, _ ticket: Ticket, of client: Credential,
+        evaluations: Int, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
         switch outcome {
         case .respond(let response):
@@ -209,7 +223,7 @@ extension DaemonCore {
                 proposal.mustRepeat ? nil : proposal.response, at: now)
         case .watch(let stream):
             pending.remove(number)
-            beginWatch(ticket, stream, at: now, into: &out)
+            beginWatch(ticket, stream, of: client, initialEvents: nil, at: now, into: &out)
         case .stream(let stream):
             pending.remove(number)
             openStream(ticket, stream, into: &out)

@@ -4,11 +4,16 @@ import Objects
 import Store
 
 extension DaemonCore {
+    /// - Parameter initialEvents: nil when they are still to be made.
     mutating func beginWatch(
-        _ ticket: Ticket, _ stream: WatchStream, at now: Instant,
-        into out: inout Outbox<DaemonEffect>
+        _ ticket: Ticket, _ stream: WatchStream, of client: Credential, initialEvents: [UInt8]?,
+        at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
-        guard watches.count < configuration.limits.watchesMax else {
+        let limits = configuration.limits
+        let user = user(of: client, at: wallTime).flatMap { $0.isMaster ? nil : $0.name }
+        guard watches.count < limits.watchesMax,
+            user.map(watches.count(of:)) ?? 0 < limits.watchesPerUserMax
+        else {
             let error = StatusError(
                 .tooManyRequests, "too many open watches; please try again later",
                 retryAfterSeconds: 1)
@@ -26,13 +31,13 @@ extension DaemonCore {
         if backlog != nil {
             backlog?.begin(stream, store.snapshot, missed: missed)
         } else {
-            var bytes = stream.initialEvents(store.snapshot)
+            var bytes = initialEvents ?? stream.initialEvents(store.snapshot)
             for change in missed { bytes += stream.event(for: change) ?? [] }
             if !bytes.isEmpty { out.append(.watchBytes([ticket], bytes)) }
         }
-        let bookmark = now + configuration.limits.bookmarkInterval
+        let bookmark = now + limits.bookmarkInterval
         let audience = watches.insert(
-            ticket, stream, backlog, ends: now + .seconds(stream.timeoutSeconds),
+            ticket, stream, backlog, user: user, ends: now + .seconds(stream.timeoutSeconds),
             nextBookmark: stream.allowsBookmarks ? bookmark : nil)
         if backlog != nil { advanceWatch(audience, into: &out) }
     }

@@ -65,6 +65,7 @@ package struct DaemonCore: Sendable {
     /// Requests that wait for a seat, and the bytes that they hold.
     var parked: [Ticket: APIRequest] = [:]
     var parkedBytes = 0
+    var scans: ScanQueue
     /// Where members receive the log, as their last change said: asked for with every message.
     var raftAddresses: [MachineName: PeerAddress] = [:]
     /// What every Pod that is bound to this machine says in its text.
@@ -89,7 +90,8 @@ package struct DaemonCore: Sendable {
 
     /// What other threads may evaluate requests with; a new one whenever it would say other things.
     package private(set) var view: RequestView
-    private var viewSeeds: Random
+    /// For what is evaluated on other threads.
+    var seeds: Random
 
     private var gossipEffects = Outbox<GossipEffect>()
     private var raftEffects = Outbox<RaftEffect>()
@@ -133,11 +135,12 @@ package struct DaemonCore: Sendable {
         kubelet = KubeletCore(configuration: configuration.kubelet, random: fork())
         zone = DNSZone(domain: configuration.clusterDomain)
         proxy = ServiceProxy(configuration: configuration.proxy, machine: configuration.name)
-        viewSeeds = fork()
+        scans = ScanQueue(seats: configuration.limits.scanSeats)
+        seeds = fork()
         api.refresh(from: store.snapshot)
         view = RequestView(
-            number: 0, snapshot: store.snapshot, isCurrent: false, api: api,
-            seed: viewSeeds.next())
+            number: 0, snapshot: store.snapshot, standing: .following, api: api,
+            seed: seeds.next())
         deadline = earliestDeadline
     }
 
@@ -208,7 +211,8 @@ package struct DaemonCore: Sendable {
         case .evaluated(let ticket, let request, let write):
             onEvaluated(ticket, request, write, at: now, into: &out)
         case .call(let ticket, let call): onCall(ticket, call, at: now, into: &out)
-        case .cancelled(let ticket): onCancelled(ticket)
+        case .scanned(let ticket, let watch): onScanned(ticket, watch, at: now, into: &out)
+        case .cancelled(let ticket): onCancelled(ticket, at: now, into: &out)
         case .bootstrap(let operations): propose(operations, at: now)
         case .identity(let ticket, let request):
             accept(.identity(ticket, request), at: now, into: &out)
@@ -239,6 +243,7 @@ package struct DaemonCore: Sendable {
         consider(kubelet.deadline)
         consider(pending.deadline)
         consider(fairness.deadline)
+        consider(scans.seats.deadline)
         consider(watches.deadline)
         consider(membership.deadline)
         consider(unheardDeadline)
@@ -326,14 +331,15 @@ package struct DaemonCore: Sendable {
 
     /// A machine that leads and alone votes acknowledges every write itself, after it applied it.
     private mutating func renewView() {
-        let isCurrent = isControlling && raft.isOnlyVoter
-        guard store.revisionNumber() != view.revision || isCurrent != view.isCurrent
+        let standing: RequestView.Standing =
+            !isControlling ? .following : raft.isOnlyVoter ? .current : .leading
+        guard store.revisionNumber() != view.revision || standing != view.standing
             || api.hasBeenCurrent != view.hasBeenCurrent
         else { return }
         api.refresh(from: store.snapshot)
         view = RequestView(
-            number: view.number + 1, snapshot: store.snapshot, isCurrent: isCurrent, api: api,
-            seed: viewSeeds.next())
+            number: view.number + 1, snapshot: store.snapshot, standing: standing, api: api,
+            seed: seeds.next())
     }
 
     /// Hands over what was proposed since the last time, as one input.
@@ -354,6 +360,7 @@ package struct DaemonCore: Sendable {
         if let deadline = kubelet.deadline, deadline <= now { stepKubelet(.wake, at: now) }
         wakePending(at: now, into: &out)
         wakeFairness(at: now, into: &out)
+        wakeScans(at: now, into: &out)
         wakeWatches(at: now, into: &out)
         mournUnheard(at: now)
         wakeSilence(at: now)

@@ -49,6 +49,9 @@ package enum DaemonEffect: Sendable {
 
     // Clients.
     case respond(Ticket, APIResponse)
+    /// Evaluate it on another thread, give the client a response if it comes to one, and answer
+    /// with `.scanned`.
+    indirect case scan(Ticket, Scan)
     case beginWatch(Ticket, contentType: String)
     /// The same for many clients.
     case watchBytes([Ticket], [UInt8])

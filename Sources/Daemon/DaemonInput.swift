@@ -33,11 +33,13 @@ package enum DaemonInput: Sendable {
     case snapshotRefused(RaftSnapshotMetadata)
     case snapshotRead(Ticket, bytes: [UInt8], isLast: Bool)
     case snapshotUnavailable(Ticket)
-    /// A client's request; answered by `.respond`, `.beginWatch`, `.openStream` or `.issueToken`.
+    /// A client's request; answered by `.respond` or another of the effects for clients.
     indirect case request(Ticket, APIRequest)
     /// A client's write that was evaluated with a ``RequestView`` of this machine. Its
     /// preconditions say what it rests on, so an old view costs another evaluation, no more.
     indirect case evaluated(Ticket, APIRequest, EvaluatedWrite)
+    /// The answer to `.scan`: the watch that it came to, or nil when the client has its response.
+    indirect case scanned(Ticket, ScannedWatch?)
     /// A call to the Store from a machine's link; answered by `.answerCall`.
     case call(Ticket, StoreCall)
     /// The client of a request or watch is gone.

@@ -15,20 +15,28 @@ package final class RequestView: Sendable {
     package let snapshot: Snapshot
     /// The snapshot's, with which the core compares its own after every step.
     let revision: UInt64
-    /// Whether nothing newer can have been acknowledged anywhere while this is the newest view of
-    /// this machine: it leads a cluster in which it alone votes.
-    let isCurrent: Bool
+    let standing: Standing
     var hasBeenCurrent: Bool { api.hasBeenCurrent }
     private let api: APICore
     private let seed: UInt64
 
+    /// What may have been acknowledged elsewhere while this is the newest view of its machine.
+    enum Standing {
+        /// Anything.
+        case following
+        /// Nothing, unless the machine has been deposed and does not know yet.
+        case leading
+        /// Nothing: it leads a cluster in which it alone votes.
+        case current
+    }
+
     init(
-        number: UInt64, snapshot: Snapshot, isCurrent: Bool, api: APICore, seed: UInt64
+        number: UInt64, snapshot: Snapshot, standing: Standing, api: APICore, seed: UInt64
     ) {
         self.number = number
         self.snapshot = snapshot
         revision = snapshot.revision.number
-        self.isCurrent = isCurrent
+        self.standing = standing
         self.api = api
         self.seed = seed
     }
@@ -67,12 +75,24 @@ package final class RequestView: Sendable {
             // Health is that of the loop, and so is when a machine was heard of.
             !APICore.isAboutHealth(request), !MachineContacts.matter(to: request)
         else { return .undecided }
+        // An administrator's scan would not wait for its turn anyway.
+        guard APICore.isExempt(request) || !api.isScan(request, of: snapshot) else {
+            return .undecided
+        }
+        var mayRespond = true
         // Without a query nothing more than the newest state can be asked for.
-        if !isCurrent || !request.query.isEmpty {
+        if standing != .current || !request.query.isEmpty {
             switch api.requirement(of: request) {
             case .refused(let response): return .respond(response)
             case .anySnapshot: break
-            case .consistentRead: guard isCurrent else { return .undecided }
+            case .consistentRead where standing == .current: break
+            case .consistentRead:
+                // The log checks what a write rests on, so it needs no read index before. A refusal
+                // never gets there, nor does what a deletion of many has not seen.
+                guard standing == .leading, [.post, .put, .patch].contains(request.method) else {
+                    return .undecided
+                }
+                mayRespond = false
             case .notOlderThan(let revision):
                 guard revision <= snapshot.revision else { return .undecided }
             case .exactly(let revision):
@@ -81,7 +101,7 @@ package final class RequestView: Sendable {
         }
         var random = Random(seed: seed &+ ticket.number &* 0x9E37_79B9_7F4A_7C15)
         switch api.evaluate(request, snapshot: snapshot, at: wall, with: &random) {
-        case .respond(let response): return .respond(response)
+        case .respond(let response) where mayRespond: return .respond(response)
         case .commit(let commit):
             guard !commit.mustRepeat else { return .undecided }
             return .write(EvaluatedWrite(commit: commit, flow: flow))

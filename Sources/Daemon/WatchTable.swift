@@ -19,6 +19,8 @@ struct WatchTable: Sendable {
         /// When the next bookmark is due; nil when the client takes none.
         var nextBookmark: Instant?
         fileprivate let audience: UInt64
+        /// Nil for an administrator.
+        fileprivate let user: String?
     }
 
     private struct Audience: Sendable {
@@ -59,6 +61,7 @@ struct WatchTable: Sendable {
     }
 
     private(set) var entries: [Ticket: Entry] = [:]
+    private var countsByUser: [String: Int] = [:]
     /// Audiences with a backlog.
     private var patient: Set<UInt64> = []
     /// Those that wait for webhooks, by the numbers under which these were asked.
@@ -78,16 +81,18 @@ struct WatchTable: Sendable {
     /// In order of their tickets.
     var tickets: [Ticket] { entries.keys.sorted() }
 
+    func count(of user: String) -> Int { countsByUser[user] ?? 0 }
+
     /// Returns the audience to which the watch belongs.
-    @discardableResult
     mutating func insert(
-        _ ticket: Ticket, _ stream: WatchStream, _ backlog: WatchBacklog? = nil, ends: Instant,
-        nextBookmark: Instant?
+        _ ticket: Ticket, _ stream: WatchStream, _ backlog: WatchBacklog?, user: String?,
+        ends: Instant, nextBookmark: Instant?
     ) -> UInt64 {
         let audience = audience(of: stream, backlog)
         audiences[audience]?.insert(ticket)
-        let entry = Entry(ends: ends, nextBookmark: nextBookmark, audience: audience)
+        let entry = Entry(ends: ends, nextBookmark: nextBookmark, audience: audience, user: user)
         entries[ticket] = entry
+        if let user { countsByUser[user, default: 0] += 1 }
         schedule(ticket, entry)
         return audience
     }
@@ -110,6 +115,10 @@ struct WatchTable: Sendable {
     mutating func remove(_ ticket: Ticket) {
         guard let entry = entries.removeValue(forKey: ticket) else { return }
         deadlines.cancel(ticket)
+        if let user = entry.user {
+            let rest = count(of: user) - 1
+            countsByUser[user] = rest == 0 ? nil : rest
+        }
         if audiences[entry.audience]?.remove(ticket) == true { removeAudience(entry.audience) }
     }
 

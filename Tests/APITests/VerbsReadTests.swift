@@ -132,6 +132,14 @@ struct VerbsReadTests {
         let nowhere = try harness.expect(
             .get, "/api/v1/pods?fieldSelector=spec.nodeName%3D", code: 200)
         #expect(names(of: nowhere) == ["p"])
+        // What a text does not mention may match, and what it mentions elsewhere does not.
+        for (selector, expected) in [
+            ("spec.hostNetwork=false", ["p", "q"]), ("spec.nodeName=default", []),
+            ("spec.nodeName!=machine-3,status.phase=Pending", ["p", "q"]),
+        ] {
+            let found = try harness.expect(.get, "\(pods)?fieldSelector=\(selector)", code: 200)
+            #expect(names(of: found) == expected, "\(selector)")
+        }
     }
 
     @Test(

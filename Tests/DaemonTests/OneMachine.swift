@@ -35,6 +35,10 @@ struct OneMachine {
     private(set) var streams: [Ticket: StreamTarget] = [:]
     /// Whether the disk answers at once.
     var isDiskAnswering = true
+    /// Whether scans are done at once.
+    var isScanning = true
+    /// Scans that were begun and are not done, oldest first.
+    private(set) var scans: [(ticket: Ticket, scan: Scan)] = []
     private var tickets = TicketCounter()
 
     /// A machine that leads and has a namespace `default`, or one that has just started.
@@ -112,6 +116,9 @@ struct OneMachine {
                 case .respond(let ticket, let response): responses[ticket] = response
                 case .watchBytes(let tickets, let bytes):
                     for ticket in tickets { watchBytes[ticket, default: []] += [bytes] }
+                case .scan(let ticket, let scan):
+                    scans.append((ticket, scan))
+                    if isScanning { inputs.append(takeScan()) }
                 case .endWatch(let ticket): endedWatches.insert(ticket)
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error
                 case .setProxyRules(let rules): proxyRules = rules
@@ -138,20 +145,34 @@ struct OneMachine {
         return unanswered.map { .persisted($0) }
     }
 
+    /// The oldest scan is done.
+    mutating func finishScan() { give(takeScan()) }
+
+    private mutating func takeScan() -> DaemonInput {
+        let (ticket, scan) = scans.removeFirst()
+        switch scan.evaluate() {
+        case .response(let response):
+            responses[ticket] = response
+            return .scanned(ticket, nil)
+        case .watch(let watch): return .scanned(ticket, watch)
+        }
+    }
+
     mutating func wake(after span: Span) {
         now = now + span
         give(.wake)
     }
 
-    /// Sends a request of an administrator.
+    /// Sends a request; of an administrator, unless a user is named.
     @discardableResult
     mutating func request(
         _ method: APIRequest.Method, _ path: String, query: String = "", body: String = "",
-        isUpgrade: Bool = false
+        isUpgrade: Bool = false, as name: String? = nil
     ) -> Ticket {
         let ticket = tickets.next()
         var user = UserInfo.system("kubernetes-admin")
         user.groups.append("system:masters")
+        if let name { user = UserInfo(name: name, groups: [UserInfo.authenticated]) }
         give(
             .request(
                 ticket,

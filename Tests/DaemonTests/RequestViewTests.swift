@@ -155,6 +155,33 @@ struct RequestViewTests {
         #expect(Self.isDecided("resourceVersion=0", machine), "what may be old")
     }
 
+    @Test("one of three voters that leads evaluates writes at once, and answers nothing")
+    func leader() throws {
+        var machine = try OneMachine()
+        try machine.restartAlone(holding: machine.core.store)
+        let other = try #require(MachineName("machine-2"))
+        for _ in 0..<100 where machine.core.raft.role == .follower {
+            machine.wake(after: .milliseconds(100))
+        }
+        machine.give(.raft(from: other, .preVoteResponse(term: 2, isGranted: true)))
+        machine.give(.raft(from: other, .voteResponse(term: 2, isGranted: true)))
+        try #require(machine.core.raft.role == .leader)
+        #expect(throws: Failure.self) { try Self.create("a", Ticket(900), machine.core.view) }
+        let match = machine.core.raft.lastIndex
+        machine.give(.raft(from: other, .appendResponse(term: 2, match: match)))
+        _ = try Self.create("a", Ticket(900), machine.core.view)
+        for request in [
+            Self.request(.get, Self.configMaps), Self.request(.delete, Self.configMaps),
+            Self.request(.put, Self.configMaps + "/b", body: OneMachine.configMap("b")),
+        ] {
+            let verdict = machine.core.view.evaluate(Ticket(1), request, flow: nil, at: Self.wall)
+            guard case .undecided = verdict else {
+                Issue.record("\(request.method) was decided")
+                continue
+            }
+        }
+    }
+
     /// It would show the state of its last snapshot, and a new machine nothing at all.
     @Test("a machine that has started answers nobody before it was current")
     func start() throws {

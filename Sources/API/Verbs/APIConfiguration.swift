@@ -63,6 +63,8 @@ package struct APILimits: Sendable, Equatable {
     package var selectorBytesMax = 65_536
     /// Terms of a selector; each is asked of each object, and of each change while a watch lasts.
     package var selectorTermsMax = 1_000
+    /// From so many objects on, to read a collection is a scan, which waits for its turn.
+    package var scanObjectsMin = 32
     /// How often a generated name is drawn anew when it is taken.
     package var generatedNameTriesMax = 8
     /// How many objects a deletecollection may remove in one transaction, and how many writes and

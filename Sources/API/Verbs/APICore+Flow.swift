@@ -24,6 +24,21 @@ extension APICore {
             || path.hasPrefix("/metrics/slis")
     }
 
+    /// Whether a request looks at so many objects that others must not wait for it: a list, or a
+    /// watch that begins with all objects. One that may have to ask a webhook is none.
+    package func isScan(_ request: APIRequest, of snapshot: Snapshot) -> Bool {
+        guard request.method == .get,
+            case .resource(let target) = RequestTarget(path: request.path, registry: registry),
+            target.name == nil, target.definition.conversion?.webhook == nil,
+            let query = try? QueryParameters(request.query),
+            let filter = try? ObjectFilter(target, query, limits: configuration.limits),
+            filter.onlyKey == nil,
+            snapshot.count(filter.range) >= configuration.limits.scanObjectsMin
+        else { return false }
+        guard request.isWatch(of: target, query) else { return true }
+        return (try? WatchOptions(query, configuration))?.sendsInitialEvents ?? false
+    }
+
     /// The flow of a request; nil when no schema chooses it.
     package func flow(
         of request: APIRequest, snapshot: Snapshot, at wall: WallTime

@@ -1,9 +1,10 @@
+import Base
 package import JSON
 package import Objects
 package import Store
 
 /// Which documents of a collection a client wants. Names and labels are judged without parsing the
-/// document; other fields need a parse.
+/// document; other fields need a parse of those documents that mention the wanted values.
 struct ObjectFilter: Sendable {
     let definition: ResourceDefinition
     var namespace: String
@@ -12,6 +13,8 @@ struct ObjectFilter: Sendable {
     var labels: LabelExpression
     var fields: FieldExpression
     private let needsDocument: Bool
+    /// For a text that every document which matches has somewhere.
+    private let mention: ByteSearch?
 
     init(
         _ target: ResourceTarget, _ query: QueryParameters, limits: APILimits
@@ -38,6 +41,20 @@ struct ObjectFilter: Sendable {
         needsDocument = fields.requirements.contains {
             $0.field != "metadata.name" && $0.field != "metadata.namespace"
         }
+        mention = needsDocument ? Self.mention(fields, definition) : nil
+    }
+
+    /// A value that a field must have stands in the document's text, unless it is what an absent
+    /// field counts for, or is written there with escapes. The longest one is the rarest.
+    private static func mention(
+        _ fields: FieldExpression, _ definition: ResourceDefinition
+    ) -> ByteSearch? {
+        let values = fields.requirements.filter { requirement in
+            requirement.isEqual && !requirement.field.hasPrefix("metadata.")
+                && requirement.value != definition.selectableValue(requirement.field, of: [:])
+                && requirement.value.utf8.allSatisfy { $0.isOfName }
+        }.map { Array($0.value.utf8) }
+        return values.max { $0.count < $1.count }.map(ByteSearch.init)
     }
 
     /// Whether more than its key decides about a document.
@@ -66,6 +83,7 @@ struct ObjectFilter: Sendable {
 
     func matches(_ key: Key, _ document: Document) -> Bool {
         guard mayMatch(key) else { return false }
+        if mention?.isFound(in: document.bytes) == false { return false }
         if !labels.isEmpty, !matchesLabels(document) { return false }
         guard !fields.isEmpty else { return true }
         let json: JSON = needsDocument ? document.json : .null
@@ -86,6 +104,14 @@ struct ObjectFilter: Sendable {
             let found = try? JSON(parsing: text, limits: .trusted)
         else { return labels.matches { _ in nil } }
         return labels.matches { found[$0]?.string }
+    }
+}
+
+extension UInt8 {
+    /// A letter, a digit, `-` or `.`.
+    fileprivate var isOfName: Bool {
+        (0x61...0x7A).contains(self | 0x20) || (0x30...0x39).contains(self) || self == 0x2D
+            || self == 0x2E
     }
 }
 

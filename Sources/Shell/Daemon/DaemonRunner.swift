@@ -31,6 +31,7 @@ package struct DaemonRunner: Sendable {
 
     package func run() async throws(ShellError) {
         let logger = makeLogger()
+        FileLimit.raise()
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         let identity = try directory.read()
         guard identity.machine == configuration.name.text else {
@@ -120,6 +121,7 @@ package struct DaemonRunner: Sendable {
         var settings = DaemonConfiguration(
             configuration, identity: identity, certificate: sealer.certificate)
         settings.neighbours = neighbours
+        settings.limits.scanSeats = 4 * Self.apiThreads
         let core = DaemonCore(
             configuration: settings,
             restored: log.restored, store: log.store,

@@ -9,6 +9,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
+import NIOPosix
 import Objects
 import Raft
 import Store
@@ -51,9 +52,10 @@ extension DaemonShell {
         case .readSnapshot(let ticket, let metadata, let offset, let countMax):
             readSnapshot(ticket, metadata, offset: offset, countMax: countMax)
         case .respond(let ticket, let response): respond(ticket, response)
+        case .scan(let ticket, let scan): run(ticket, scan)
         case .beginWatch(let ticket, let contentType): beginWatch(ticket, contentType)
         case .watchBytes(let tickets, let bytes):
-            watchPieces.add(bytes, for: tickets.compactMap { exchanges[$0]?.exchange })
+            watchPieces.add(bytes, for: tickets.compactMap { watches[$0] })
         case .endWatch(let ticket): endWatch(ticket)
         case .openStream(let ticket, let target): openStream(ticket, target)
         case .issueToken(let ticket, let issue): issueToken(ticket, issue)
@@ -203,7 +205,9 @@ extension DaemonShell {
     }
 
     private func cancel(_ ticket: Ticket) {
-        guard exchanges.removeValue(forKey: ticket) != nil else { return }
+        guard exchanges.removeValue(forKey: ticket) != nil
+            || watches.removeValue(forKey: ticket) != nil
+        else { return }
         receive(.cancelled(ticket))
     }
 
@@ -213,8 +217,29 @@ extension DaemonShell {
         client.exchange.respond(response)
     }
 
+    /// A scan is over when its response has been encrypted, which costs as much as making it.
+    private func run(_ ticket: Ticket, _ scan: Scan) {
+        guard let client = exchanges[ticket] else { return receive(.scanned(ticket, nil)) }
+        scanThreads.submit { [self, auditor] _ in
+            switch scan.evaluate() {
+            case .watch(let watch): deliver(.scanned(ticket, watch))
+            case .response(let response):
+                auditor?.write(client.audit?.completed(response, at: .now))
+                client.exchange.respond(encodingHere: response) {
+                    self.eventLoop.execute { self.assumeIsolated { $0.endScan(ticket) } }
+                }
+            }
+        }
+    }
+
+    private func endScan(_ ticket: Ticket) {
+        exchanges[ticket] = nil
+        receive(.scanned(ticket, nil))
+    }
+
     private func beginWatch(_ ticket: Ticket, _ contentType: String) {
-        guard let client = exchanges[ticket] else { return }
+        guard let client = exchanges.removeValue(forKey: ticket) else { return }
+        watches[ticket] = client.exchange
         follow(client)
         let agreement = WebSocketConnection.agree(
             on: client.request, protocols: WebSocketConnection.protocols(of: client.request),
@@ -227,7 +252,7 @@ extension DaemonShell {
     /// What the watch is owed goes out before its end.
     private func endWatch(_ ticket: Ticket) {
         watchPieces.send()
-        exchanges.removeValue(forKey: ticket)?.exchange.endStream()
+        watches.removeValue(forKey: ticket)?.endStream()
     }
 
     private func serveMachineLogs(_ ticket: Ticket, _ path: String) {

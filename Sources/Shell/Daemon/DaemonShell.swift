@@ -6,6 +6,7 @@ import Kubelet
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOPosix
 import Objects
 import Raft
 import Services
@@ -29,6 +30,7 @@ actor DaemonShell {
     let runtime: RuntimeClient
     let network: MachineNetwork
     let jobs = JobQueue()
+    let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
     nonisolated let webhooks = WebhookClient()
     nonisolated let frontProxy = FrontProxy()
     var podGuard: PodGuard
@@ -57,6 +59,8 @@ actor DaemonShell {
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)
     var exchanges: [Ticket: ClientExchange] = [:]
+    /// Watches that have begun. They are many and last long, so nothing of their requests is kept.
+    var watches: [Ticket: HTTPExchange] = [:]
     var onLeft: (@Sendable () -> Void)?
     var onPodsEnded: (@Sendable () -> Void)?
     /// Another machine that has this machine's name, and had it first.
@@ -128,6 +132,7 @@ actor DaemonShell {
         front: APIFront, streams: ContainerStreams, auditor: Auditor?
     ) {
         self.auditor = auditor
+        scanThreads.start()
         publishView()
         self.datagrams = datagrams.value
         self.links = links.value

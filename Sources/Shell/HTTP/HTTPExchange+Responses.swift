@@ -7,13 +7,29 @@ extension HTTPExchange {
     static let cacheControl = ("Cache-Control", "no-cache, private")
 
     func respond(_ response: APIResponse) {
+        respond(code: response.code, headers: Self.headers(of: response), body: response.body)
+    }
+
+    /// Compresses on the caller's thread, not on the connection's, which others share.
+    ///
+    /// - Parameter onTaken: called when the connection has taken the answer.
+    func respond(encodingHere response: APIResponse, onTaken: @escaping @Sendable () -> Void) {
+        let answer = encode(
+            code: response.code, headers: Self.headers(of: response), body: response.body)
+        channel.eventLoop.execute { [self] in
+            send(answer)
+            onTaken()
+        }
+    }
+
+    private static func headers(of response: APIResponse) -> [(String, String)] {
         var headers = [("content-type", response.contentType)]
         // Clients keep no answer without asking again, unless it says otherwise.
-        if !response.headers.contains(where: { $0.name == Self.cacheControl.0 }) {
-            headers.append(Self.cacheControl)
+        if !response.headers.contains(where: { $0.name == cacheControl.0 }) {
+            headers.append(cacheControl)
         }
         headers += response.headers.map { ($0.name, $0.value) }
-        respond(code: response.code, headers: headers, body: response.body)
+        return headers
     }
 
     func refuse(_ error: StatusError) { respond(.status(error)) }

@@ -120,15 +120,22 @@ package final class HTTPExchange: Sendable {
     package func respond(code: Int, headers: [(String, String)], body: [UInt8]) {
         // Most answers are given on the connection's own loop.
         if channel.eventLoop.inEventLoop {
-            send(code: code, headers: headers, body: body)
+            send(encode(code: code, headers: headers, body: body))
         } else {
             channel.eventLoop.execute { [self] in
-                send(code: code, headers: headers, body: body)
+                send(encode(code: code, headers: headers, body: body))
             }
         }
     }
 
-    private func send(code: Int, headers: [(String, String)], body: [UInt8]) {
+    /// On the connection's event loop.
+    func send(_ answer: HTTPAnswer) {
+        reportEnd()
+        writer.value.answer(answer)
+    }
+
+    /// Gives an answer the form that the client wants, which takes long for a long one.
+    func encode(code: Int, headers: [(String, String)], body: [UInt8]) -> HTTPAnswer {
         var head = head(code: code, headers, without: "content-length")
         var body = body
         if isReadByPerson, head.isJSON { body = JSON.indented(body) }
@@ -139,8 +146,7 @@ package final class HTTPExchange: Sendable {
         }
         if head.mayHaveBody { head.fields.append(("content-length", String(body.count))) }
         if isHead || !head.mayHaveBody { body = [] }
-        reportEnd()
-        writer.value.answer(HTTPAnswer(head: head, body: body))
+        return HTTPAnswer(head: head, body: body)
     }
 
     /// Starts an answer in pieces; in chunks, unless a header tells its length.

@@ -191,7 +191,7 @@ extension DaemonShell {
             counts.durations)
         text.add(
             .gauge, "podmesh_api_requests_open", "Requests, watches and streams under way.",
-            exchanges.count)
+            exchanges.count + watches.count)
     }
 
     private func addAudit(to text: inout MetricsText) {

@@ -41,6 +41,7 @@ enum TraceText {
             "request \(ticket.number): \(request.method.rawValue) \(request.path) \(request.query)"
         case .evaluated(let ticket, let request, _):
             "evaluated \(ticket.number): \(request.method.rawValue) \(request.path)"
+        case .scanned(let ticket, _): "scan \(ticket.number) done"
         case .call(let ticket, let call): "call \(ticket.number): \(call)"
         case .cancelled(let ticket): "request \(ticket.number) cancelled"
         case .bootstrap(let operations): "bootstrap, \(operations.count) documents"
@@ -86,6 +87,7 @@ enum TraceText {
         case .readSnapshot(_, let metadata, let offset, _):
             "read snapshot \(metadata.index) from \(offset)"
         case .respond(let ticket, let response): "respond \(ticket.number): \(response.code)"
+        case .scan(let ticket, _): "scan \(ticket.number)"
         case .beginWatch(let ticket, _): "watch \(ticket.number) begins"
         case .watchBytes(let tickets, let bytes):
             "watch \(tickets.map(\.number.description).joined(separator: ", ")): \(bytes.count) B"

@@ -49,6 +49,7 @@ extension World {
             let read = machine.disk.read(metadata, offset: offset, countMax: countMax)
             answer(read, ticket, of: machine)
         case .respond(let ticket, let response): answer(ticket, .response(response))
+        case .scan(let ticket, let scan): run(scan, ticket, on: machine)
         case .beginWatch(let ticket, _): answer(ticket, .streamBegan)
         case .watchBytes(let tickets, let bytes):
             for ticket in tickets { answer(ticket, .streamBytes(bytes)) }
@@ -87,6 +88,20 @@ extension World {
         queue.add(
             .input(machine: machine.number, life: machine.life, answer),
             at: now + syncTime(machine))
+    }
+
+    /// It takes long enough for writes to come between.
+    private func run(_ scan: Scan, _ ticket: Ticket, on machine: VirtualMachine) {
+        var watch: ScannedWatch?
+        switch scan.evaluate() {
+        case .response(let response):
+            trace.bytes(response.body)
+            answer(ticket, .response(response))
+        case .watch(let scanned): watch = scanned
+        }
+        queue.add(
+            .input(machine: machine.number, life: machine.life, .scanned(ticket, watch)),
+            at: now + .milliseconds(20))
     }
 
     private func measureUsage(of asked: [Int], for machine: VirtualMachine) {

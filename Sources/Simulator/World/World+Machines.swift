@@ -159,6 +159,7 @@ extension World {
             clusterDomain: "cluster.local")
         // The Stores of these clusters are small, and new controllers shall take several steps.
         daemon.limits.controlLoadMax = 16
+        daemon.api.limits.scanObjectsMin = 4
         return daemon
     }
 
