@@ -63,6 +63,13 @@ package final class ChildProcess: Sendable {
         return pages.map { $0 * Int(sysconf(Int32(_SC_PAGESIZE))) }
     }
 
+    /// The most that was ever resident of the program.
+    var peakBytes: Int? {
+        let text = try? String(contentsOfFile: "/proc/\(identifier)/status", encoding: .utf8)
+        let line = text?.split(separator: "\n").first { $0.hasPrefix("VmHWM:") }
+        return line.flatMap { Int($0.filter(\.isNumber)) }.map { $0 * 1_024 }
+    }
+
     /// Resident bytes of the program once it no longer grows.
     func settledBytes() throws(BenchError) -> Int {
         var last = 0

@@ -13,6 +13,7 @@ package struct PodsBench: Sendable {
     private let folder: String
 
     static let image = "docker.io/library/busybox:latest"
+    private static let rounds = 3
     static let command = ["sleep", "100000"]
 
     /// - Parameters:
@@ -43,40 +44,69 @@ package struct PodsBench: Sendable {
         print(
             "\(pods) Pods of one container at once; the runtime is given at most "
                 + "\(RuntimeClient.buildsAtOnce) requests at a time by either side.\n\n")
+        try await sandboxes.makeFiles()
         // The first sandbox makes the bridge.
         _ = try await sandboxes.start(count: 1)
         try await sandboxes.removeAll()
-        var one = try await sandboxes.startOneByOne(count: 5)
-        try await sandboxes.removeAll()
-        let direct = try await sandboxes.start(count: pods)
-        try await sandboxes.removeAll()
+        var (ours, direct) = (Rounds(), Rounds())
+        for round in 1...Self.rounds {
+            tellProgress("round \(round) of \(Self.rounds)…")
+            direct.singles.append(try await sandboxes.startOneByOne(count: 5))
+            try await sandboxes.removeAll()
+            direct.append(try await sandboxes.start(count: pods))
+            try await sandboxes.removeAll()
+            try await measure(into: &ours, in: "\(folder)/\(round)")
+        }
+        let table = Self.table(pods, &ours, &direct)
+        print(table.text)
+        return table.isEveryBoundMet
+    }
 
+    /// What the rounds of one side took. They alternate, so that what else the machine does hits
+    /// both sides.
+    private struct Rounds {
+        /// Seconds until the last Pod of each round ran.
+        var wholes = Samples()
+        /// Milliseconds of each Pod among many, and of those that were started alone.
+        var times = Samples()
+        var singles = Samples()
+
+        mutating func append(_ run: PodsRun) {
+            wholes.append(run.seconds)
+            times.append(run.times)
+        }
+    }
+
+    /// The daemon would end sandboxes that are not its own, so it lives for one round.
+    private func measure(into rounds: inout Rounds, in folder: String) async throws {
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let server = try await PodServer(machine: machine, folder: folder)
         defer { server.stop() }
-        var singles = Samples()
-        for number in 0..<10 {
+        for number in 0..<5 {
             let run = try await server.start(count: 1, prefix: "single-\(number)")
-            singles.append(run.times)
+            rounds.singles.append(run.times)
         }
-        var run = try await server.start(count: pods, prefix: "many")
+        rounds.append(try await server.start(count: pods, prefix: "many"))
+    }
+
+    private static func table(
+        _ pods: Int, _ ours: inout Rounds, _ direct: inout Rounds
+    ) -> FigureTable {
         var table = FigureTable(peer: "runtime alone")
         table.append(
             Figure(
-                "\(pods) Pods, until the last runs", .seconds, run.seconds, peer: direct.seconds,
-                bound: .atMostTimesPeer(1.3)))
-        table.append(
-            Figure("    create to Running, median", .milliseconds, run.times.median()))
+                "\(pods) Pods, until the last runs", .seconds, ours.wholes.median(),
+                peer: direct.wholes.median(), bound: .atMostTimesPeer(1.3)))
         table.append(
             Figure(
-                "    create to Running, 99th percentile", .milliseconds,
-                run.times.percentile(99)))
-        let alone = one.median()
+                "    create to Running, median", .milliseconds, ours.times.median(),
+                peer: direct.times.median()))
+        let alone = direct.singles.median()
         table.append(
             Figure(
-                "1 Pod, create to Running, median of 10", .milliseconds, singles.median(),
+                "1 Pod, create to Running, median", .milliseconds, ours.singles.median(),
                 peer: alone, bound: alone.map { .atMost($0 + 40) }))
-        print(table.text)
-        return table.isEveryBoundMet
+        return table
     }
 
     /// A runtime that was just started takes a moment.

@@ -6,9 +6,32 @@ import Shell
 
 /// Pods that are made by driving the container runtime, with nothing in between: a sandbox, and a
 /// container that is created and started in it.
+///
+/// They are the Pods that a kubelet asks for: in a control group each, with a resolver, a hosts
+/// file, a termination log, a token, and parts of `/proc` hidden. Making those files is a kubelet's
+/// work, so all Pods here share one set that is made before.
 struct RuntimeSandboxes: Sendable {
     let client: RuntimeClient
     let folder: String
+
+    private var mounts: [Mount] {
+        [
+            Mount(hostPath: "\(folder)/hosts", containerPath: "/etc/hosts"),
+            Mount(hostPath: "\(folder)/termination-log", containerPath: "/dev/termination-log"),
+            Mount(
+                hostPath: "\(folder)/token",
+                containerPath: "/var/run/secrets/kubernetes.io/serviceaccount", readOnly: true),
+        ]
+    }
+
+    func makeFiles() async throws {
+        let steps = mounts.map { mount -> PreparationStep in
+            mount.readOnly
+                ? .directory(path: mount.hostPath, mode: 0o755, group: nil)
+                : .touch(path: mount.hostPath, mode: 0o644)
+        }
+        _ = try await client.perform(.prepare(steps)).get()
+    }
 
     var isEmpty: Bool {
         get async throws { try await state().sandboxes.isEmpty }
@@ -43,11 +66,19 @@ struct RuntimeSandboxes: Sendable {
             podName: name, podNamespace: "default", podUID: uid, attempt: 0)
         sandbox.hostname = name
         sandbox.logDirectory = "\(folder)/direct/\(uid)"
+        sandbox.cgroupParent = Self.cgroup(of: uid)
+        sandbox.dns = DNSConfiguration(
+            servers: ["127.0.0.1"], searches: ["cluster.local"], options: ["ndots:5"])
         let made = try await client.perform(.runSandbox(sandbox)).get()
         guard case .sandbox(let state) = made else { throw BenchError("no sandbox: \(made)") }
         var container = ContainerConfiguration(name: "c", attempt: 0, image: PodsBench.image)
         container.command = PodsBench.command
         container.logPath = "c/0.log"
+        container.mounts = mounts
+        container.resources = LinuxResources(
+            cpuShares: 2, cpuPeriod: 100_000, oomScoreAdjustment: 1_000)
+        container.security.maskedPaths = SecurityContext.usuallyMasked
+        container.security.readOnlyPaths = SecurityContext.usuallyReadOnly
         let created = try await client.perform(
             .createContainer(sandboxID: state.id, container, sandbox: sandbox)
         ).get()
@@ -55,6 +86,8 @@ struct RuntimeSandboxes: Sendable {
         _ = try await client.perform(.startContainer(id: id)).get()
         return watch.elapsedSeconds * 1_000
     }
+
+    private static func cgroup(of uid: String) -> String { "/kubepods/pod\(uid)" }
 
     /// As many at a time as are made.
     func removeAll() async throws {
@@ -68,6 +101,7 @@ struct RuntimeSandboxes: Sendable {
                         let id = sandboxes[index].id
                         _ = try await client.perform(.stopSandbox(id: id)).get()
                         _ = try await client.perform(.removeSandbox(id: id)).get()
+                        try CgroupFolders.removeIfEmpty(Self.cgroup(of: sandboxes[index].podUID))
                     }
                 }
             }

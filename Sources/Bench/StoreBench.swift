@@ -1,5 +1,4 @@
 import Base
-import Glibc
 import Shell
 import Store
 
@@ -86,20 +85,11 @@ package struct StoreBench: Sendable {
 
     // MARK: A real daemon
 
-    /// Lets this process and those it starts open as many files as the system allows.
-    private static func raiseFileLimit() {
-        var limit = rlimit()
-        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-        guard getrlimit(resource, &limit) == 0 else { return }
-        limit.rlim_cur = limit.rlim_max
-        setrlimit(resource, &limit)
-    }
-
     private func measureDaemon(
         _ documents: StoreDocuments, _ etcd: String, _ folder: String
     ) async throws -> FigureTable {
         var table = FigureTable(peer: "etcd")
-        Self.raiseFileLimit()
+        FileLimit.raise()
         let server = try await StoreServer(in: folder, holding: documents)
         let restart = try server.start(until: count - 1)
         let podmeshBytes = try server.process.settledBytes()

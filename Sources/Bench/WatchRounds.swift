@@ -6,6 +6,7 @@ import Glibc
 struct WatchRounds {
     private let socket: String
     private let count: Int
+    private static let rounds = 5
     private static let path = "/api/v1/namespaces/default/configmaps"
 
     init(_ count: Int, socket: String) {
@@ -15,7 +16,7 @@ struct WatchRounds {
 
     /// For each round the seconds from the beginning of the write until each watch had the change,
     /// rising.
-    func measure(rounds: Int = 5) throws -> [[Double]] {
+    func measure() throws -> [[Double]] {
         let name = "watched-\(String(UInt32.random(in: 0 ... .max), radix: 16))"
         let writer = try PlainConnection(socket: socket)
         func document(_ round: Int) -> [UInt8] {
@@ -34,7 +35,7 @@ struct WatchRounds {
             return connection
         }
         for connection in connections { try connection.read(until: "round-0-ends") }
-        return try (1...rounds).map { round in
+        return try (1...Self.rounds).map { round in
             let arrivals = WatchArrivals(connections, awaiting: "round-\(round)-ends")
             let started = Stopwatch()
             try writer.send("PUT", "\(Self.path)/\(name)", body: document(round))

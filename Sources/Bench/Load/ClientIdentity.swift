@@ -34,8 +34,9 @@ package struct ClientIdentity: Codable, Sendable {
     }
 
     /// For connections to the API and to the links between machines.
-    func makeTLS() throws -> NIOSSLContext {
+    func makeTLS(offering protocols: [String] = []) throws -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.applicationProtocols = protocols
         configuration.minimumTLSVersion = .tlsv13
         configuration.certificateVerification = .noHostnameVerification
         configuration.trustRoots = .certificates(

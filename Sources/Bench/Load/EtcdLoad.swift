@@ -28,12 +28,7 @@ package struct EtcdLoad: LoadProtocol {
     }
 
     package mutating func greet(into output: inout ByteBuffer) {
-        output.writeString("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-        // SETTINGS_INITIAL_WINDOW_SIZE (4); the connection's own window grows by an update.
-        HTTP2Frame.write(.settings, stream: 0, length: 6, into: &output)
-        output.writeInteger(UInt16(4))
-        output.writeInteger(UInt32(Self.window))
-        allowMore(UInt32(Self.window - 65_535), into: &output)
+        HTTP2Frame.writeGreeting(window: Self.window, into: &output)
     }
 
     package mutating func ask(client: Int, into output: inout ByteBuffer) {
@@ -126,16 +121,11 @@ package struct EtcdLoad: LoadProtocol {
     /// names out of the static table: 4 `:path`, 1 `:authority`, 31 `content-type`.
     private var literalHeaders: [UInt8] {
         let path = operation == .write ? EtcdMessages.putPath : EtcdMessages.rangePath
-        return [0x83, 0x86, 0x44] + Self.text(path) + [0x41] + Self.text(authority)
-            + [0x5F] + Self.text("application/grpc") + [0x40] + Self.text("te")
-            + Self.text("trailers")
+        let text = HTTP2Frame.headerText
+        return [0x83, 0x86, 0x44] + text(path) + [0x41] + text(authority)
+            + [0x5F] + text("application/grpc") + [0x40] + text("te") + text("trailers")
     }
 
     /// Every later call's: `POST`, `http`, and the four remembered ones; the newest has number 62.
     private static let indexedHeaders: [UInt8] = [0x83, 0x86, 0xC1, 0xC0, 0xBF, 0xBE]
-
-    /// A text without Huffman coding; all of them are shorter than 127 bytes.
-    private static func text(_ text: String) -> [UInt8] {
-        [UInt8(truncatingIfNeeded: text.utf8.count)] + Array(text.utf8)
-    }
 }

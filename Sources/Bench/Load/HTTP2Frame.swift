@@ -58,4 +58,20 @@ package struct HTTP2Frame {
         output.writeInteger(flags)
         output.writeInteger(stream)
     }
+
+    /// What a client begins with, and how much the server may send ahead.
+    static func writeGreeting(window: Int, into output: inout ByteBuffer) {
+        output.writeString("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        // SETTINGS_INITIAL_WINDOW_SIZE (4); the connection's own window grows by an update.
+        write(.settings, stream: 0, length: 6, into: &output)
+        output.writeInteger(UInt16(4))
+        output.writeInteger(UInt32(window))
+        write(.windowUpdate, stream: 0, length: 4, into: &output)
+        output.writeInteger(UInt32(window - 65_535))
+    }
+
+    /// A text of HPACK without Huffman coding, of less than 127 bytes (RFC 7541 §5.2).
+    static func headerText(_ text: String) -> [UInt8] {
+        [UInt8(truncatingIfNeeded: text.utf8.count)] + Array(text.utf8)
+    }
 }

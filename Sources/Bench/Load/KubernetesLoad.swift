@@ -46,9 +46,9 @@ package struct KubernetesLoad: LoadProtocol {
         output.writeString(creation.end)
     }
 
-    private static func path(_ subject: LoadSettings.Subject) -> String {
+    static func path(_ subject: LoadSettings.Subject) -> String {
         switch subject {
-        case .configMap, .document: "/api/v1/namespaces/default/configmaps"
+        case .configMap, .document, .watched: "/api/v1/namespaces/default/configmaps"
         case .pod: "/api/v1/namespaces/default/pods"
         case .podList: "/api/v1/namespaces/\(LoadContent.listed)/pods"
         }
@@ -57,7 +57,7 @@ package struct KubernetesLoad: LoadProtocol {
     /// The object that is created, as JSON.
     package static func body(_ subject: LoadSettings.Subject, name: String) -> String {
         switch subject {
-        case .configMap: configMap(name, bytes: LoadContent.valueBytes)
+        case .configMap, .watched: configMap(name, bytes: LoadContent.valueBytes)
         case .document: configMap(name, bytes: 1_300)
         case .pod, .podList:
             """

@@ -15,6 +15,7 @@ package struct LoadClient: Sendable {
 
     /// Connects, keeps the server busy for the time that the settings say, and tells what it did.
     package func run() async throws -> LoadResult {
+        if settings.subject == .watched { return try await WatchLoad(settings: settings).run() }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let loop = group.next()
         let settings = settings
@@ -22,21 +23,11 @@ package struct LoadClient: Sendable {
         let meter = try await loop.submit { NIOLoopBound(LoadMeter(), eventLoop: loop) }.get()
         var channels: [any Channel] = []
         for number in 0..<settings.connections {
-            let channel = try await ClientBootstrap(group: loop)
-                .channelInitializer { channel in
-                    channel.eventLoop.makeCompletedFuture {
-                        let pipeline = channel.pipeline.syncOperations
-                        if let tls {
-                            try pipeline.addHandler(
-                                NIOSSLClientHandler(context: tls, serverHostname: nil))
-                        }
-                        let handler = LoadHandler(
-                            wire: Self.wire(settings, connection: number),
-                            clients: Self.share(of: number, settings), meter: meter.value)
-                        try pipeline.addHandler(handler)
-                    }
-                }
-                .connect(host: settings.host, port: settings.port).get()
+            let channel = try await settings.connect(on: loop, tls: tls) {
+                LoadHandler(
+                    wire: Self.wire(settings, connection: number),
+                    clients: Self.share(of: number, settings), meter: meter.value)
+            }
             channels.append(channel)
         }
         let result = try await loop.flatSubmit { meter.value.start(settings, on: loop) }.get()
@@ -62,6 +53,27 @@ package struct LoadClient: Sendable {
                 settings.operation, authority: "\(settings.host):\(settings.port)",
                 connection: connection)
         }
+    }
+}
+
+extension LoadSettings {
+    /// A connection to the server, whose plain bytes go to the handler.
+    func connect(
+        on loop: any EventLoop, tls: NIOSSLContext?,
+        handler: @escaping @Sendable () -> any ChannelHandler
+    ) async throws -> any Channel {
+        try await ClientBootstrap(group: loop)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    let pipeline = channel.pipeline.syncOperations
+                    if let tls {
+                        try pipeline.addHandler(
+                            NIOSSLClientHandler(context: tls, serverHostname: nil))
+                    }
+                    try pipeline.addHandler(handler())
+                }
+            }
+            .connect(host: host, port: port).get()
     }
 }
 

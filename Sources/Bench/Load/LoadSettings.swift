@@ -19,6 +19,8 @@ package struct LoadSettings: Codable, Sendable {
         case pod
         /// The Pods of the namespace `LoadContent.listed`, all in one answer.
         case podList
+        /// A ConfigMap that is changed while every client watches it.
+        case watched
     }
 
     package enum Operation: String, Codable, Sendable {
