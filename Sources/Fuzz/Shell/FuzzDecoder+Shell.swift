@@ -18,14 +18,27 @@ extension FuzzDecoder {
         },
         check: { bytes in
             _ = LogSegment(header: bytes)
-            return readsItself(bytes).and(readSegment(segment.header + bytes))
+            return readsItself(bytes, in: segment).and(readsItself(bytes, in: sealedSegment))
+                .and(readSegment(segment.header + bytes)).and(opensNothing(bytes))
         })
 
     private static let segment = LogSegment(
         number: 3, salt: 0x1234_5678_9ABC, previousSalt: 7, allocated: 1 << 20, isBase: true)
 
+    private static let sealedSegment = LogSegment(
+        number: 3, salt: 0x1234_5678_9ABC, previousSalt: 7, allocated: 1 << 20, isBase: true,
+        sealedWith: storageKeys.current)
+
+    /// Checksums can be made without the key; what they cover is not taken for records.
+    private static func opensNothing(_ bytes: [UInt8]) -> Outcome {
+        let start = sealedSegment.headerSize
+        let file = sealedSegment.header + segment.frame([bytes], at: start)
+        return sealedSegment.readFrame(file, at: start) == .unopened
+            ? .refused : .broken("a frame without a seal is read as one with it")
+    }
+
     /// Whatever a record is, its frame gives it back.
-    private static func readsItself(_ bytes: [UInt8]) -> Outcome {
+    private static func readsItself(_ bytes: [UInt8], in segment: LogSegment) -> Outcome {
         let start = segment.headerSize
         let file = segment.header + segment.frame([bytes, []], at: start)
         guard segment.readFrame(file, at: start) == .good([bytes, []], end: file.count) else {

@@ -8,12 +8,15 @@ import Synchronization
 /// Snapshot files, which come from other machines and from backups.
 extension FuzzDecoder {
     static let snapshotFile = FuzzDecoder(
-        "snapshot-file", "snapshot files: their frames, their head and the Store in them",
+        "snapshot-file", "snapshot files: their seal, frames and head, and the Store in them",
         seeds: {
-            [0, 1, 1 << 16].compactMap { blockBytes in
+            let files: [(SealedFileWriter.Sealing, Int)] = [
+                (.plain, 0), (.plain, 1), (.plain, 1 << 16), (.storage(storageKeys), 1 << 16),
+            ]
+            return files.compactMap { sealing, blockBytes in
                 SnapshotFiles.withPath { path in
                     let writer = try SnapshotWriter(
-                        creating: path, .plain, metadata: [1, 2, 3], savedAt: 1_795_241_100)
+                        creating: path, sealing, metadata: [1, 2, 3], savedAt: 1_795_241_100)
                     if blockBytes > 0 {
                         try StoreSamples.core.encodeBlocks(of: blockBytes) {
                             try writer.append($0)
@@ -28,12 +31,15 @@ extension FuzzDecoder {
             SnapshotFiles.withPath { path in
                 let file = try File(opening: path, O_WRONLY | O_CREAT | O_TRUNC)
                 try file.write(bytes)
-                let reader = try SnapshotReader(opening: path)
-                guard reader.size == bytes.count else {
-                    return .broken("a file of \(bytes.count) bytes has \(reader.size)")
-                }
-                guard (try? reader.readRaw(from: 0, countMax: .max)) == bytes else {
-                    return .broken("other bytes are sent than there are")
+                let opener = KeyEnvelope.Opener(storage: storageKeys)
+                let reader = try SnapshotReader(opening: path, opener)
+                if try SealedFileReader(opening: path, opener).envelope == nil {
+                    guard reader.size == bytes.count else {
+                        return .broken("a file of \(bytes.count) bytes has \(reader.size)")
+                    }
+                    guard (try? reader.readRaw(from: 0, countMax: .max)) == bytes else {
+                        return .broken("other bytes are sent than there are")
+                    }
                 }
                 guard let store = try? reader.loadStore() else { return .refused }
                 try reader.verify()
@@ -42,6 +48,9 @@ extension FuzzDecoder {
                     ? .accepted : .broken("a Store refuses its own bytes")
             } ?? .refused
         })
+
+    /// What files of this process are sealed with.
+    static let storageKeys = StorageKeys.make(at: WallTime(seconds: 1_795_241_100))
 }
 
 private enum SnapshotFiles {
