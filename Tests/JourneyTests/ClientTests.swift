@@ -1,4 +1,3 @@
-import Foundation
 import Glibc
 import Testing
 
@@ -10,29 +9,12 @@ extension JourneyTests {
 
         init() async throws { try await cluster.settle() }
 
-        private var python: String { "\(cluster.root)/.build/clients/bin/python" }
-
-        private func command(_ program: String, _ variables: [String: String] = [:]) -> Command {
-            Command(
-                arguments: [python, "\(cluster.root)/Tests/JourneyTests/Clients/\(program).py"],
-                environment: cluster.environment.merging(variables) { $1 },
-                timeout: .seconds(900))
-        }
-
-        private func expectAllChecks(
-            _ program: String, _ variables: [String: String] = [:]
-        ) async throws {
-            let result = try await command(program, variables).run()
-            let checks = result.lines.filter { $0.hasPrefix("ok ") }
-            #expect(result.succeeded && !checks.isEmpty, "\(result)")
-        }
-
         @Test(arguments: [
             "official", "light", "asynchronous", "wire", "conformance", "seeds", "containers",
-            "resizes", "lifecycles", "definitions", "admission", "aggregation",
+            "resizes", "lifecycles", "definitions", "admission", "aggregation", "floods",
         ])
         func `a client finds what Kubernetes has`(_ program: String) async throws {
-            try await expectAllChecks(program)
+            try await cluster.passChecks(of: program)
         }
 
         @Test(arguments: ["installed", "newest"])
@@ -41,11 +23,11 @@ extension JourneyTests {
         ) async throws {
             let newest = "\(cluster.root)/.build/clients/bin/kubectl"
             let program = version == "newest" ? newest : "kubectl"
-            try await expectAllChecks("commands", ["KUBECTL": program])
+            try await cluster.passChecks(of: "commands", ["KUBECTL": program])
         }
 
         @Test func `an informer loses no event while the leader is killed twice`() async throws {
-            let informer = try command("informer", ["SECONDS_TO_WRITE": "600"]).start()
+            let informer = try cluster.client("informer", ["SECONDS_TO_WRITE": "600"]).start()
             try await eventually("the informer watches") {
                 informer.output.contains("ready")
             }

@@ -8,6 +8,8 @@ struct Cluster: Sendable {
     /// Those in which the machines live in turns. Users' machines live in 172.30.77.
     let networks: [String]
     let names: [String]
+    /// Whether its machines run containerd 2 in place of the computer's own.
+    let hasNewerRuntime: Bool
 
     var state: String { "\(folder)/state" }
     var configurations: String { "\(folder)/configs" }
@@ -15,8 +17,13 @@ struct Cluster: Sendable {
     static let shared = Cluster(of: 3, in: "journey", networks: ["172.30.90"])
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
+    /// One machine with the runtime of Debian 14.
+    static let newer = Cluster(of: 1, in: "newer", networks: ["172.30.93"], hasNewerRuntime: true)
 
-    private init(of size: Int, in folder: String, networks: [String]) {
+    private init(
+        of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false
+    ) {
+        self.hasNewerRuntime = hasNewerRuntime
         root = Self.checkout
         self.folder = "\(root)/.build/\(folder)"
         self.networks = networks
@@ -49,6 +56,7 @@ struct Cluster: Sendable {
         [
             "PODMESH_CONFIGS": configurations, "PODMESH_STATE": state, "PODMESH_BINARY": binary,
             "KUBECONFIG": "\(state)/kubeconfig", "HOME": "\(folder)/home",
+            "PODMESH_RUNTIME": hasNewerRuntime ? "\(root)/.build/newer-runtime" : "",
         ]
     }
 
@@ -194,6 +202,24 @@ struct Cluster: Sendable {
             arguments: ["kubectl"] + server + arguments, environment: environment, input: input,
             timeout: timeout
         ).run()
+    }
+
+    /// One of the programs in `Clients/`.
+    func client(_ program: String, _ variables: [String: String] = [:]) -> Command {
+        Command(
+            arguments: [
+                "\(root)/.build/clients/bin/python",
+                "\(root)/Tests/JourneyTests/Clients/\(program).py",
+            ],
+            environment: environment.merging(variables) { $1 }, timeout: .seconds(900))
+    }
+
+    /// Runs such a program; it is an error when one of its checks fails, or it has none.
+    func passChecks(of program: String, _ variables: [String: String] = [:]) async throws {
+        let result = try await client(program, variables).run()
+        guard result.succeeded, result.lines.contains(where: { $0.hasPrefix("ok ") }) else {
+            throw Failed("\(result)")
+        }
     }
 
     /// Gives kubectl what it needs under the authority of now.

@@ -3,6 +3,7 @@
 #
 # PODMESH_CONFIGS and PODMESH_STATE choose other configurations and another state folder, so
 # that a second cluster can run beside the first. Everything else is named after its network.
+# PODMESH_RUNTIME names a folder whose usr/bin has another containerd for the machines.
 
 set -eu
 umask 022

@@ -52,6 +52,17 @@ def logs():
     kubectl("logs", "one", "--timestamps", out=r"20\d\d-\S+Z hello\n")
     kubectl("logs", "--selector", "a=b", "--prefix", out=r"\[pod/one/one\] hello")
     kubectl("logs", "one", "--limit-bytes=3", out="^...$")
+    kubectl("logs", "one", "--since=1h", out="hello")
+    eventually("it is older than a second", lambda: equal(kubectl("logs", "one", "--since=1s"), ""))
+    kubectl("logs", "one", "--since-time=2020-01-01T00:00:00Z", out="hello")
+    expect(kubectl("logs", "one", "--since-time=2100-01-01T00:00:00Z") == "")
+    pair = sleeper("pair", script="echo left; exec sleep 3600")
+    left = pair["spec"]["containers"][0]
+    pair["spec"]["containers"].append(
+        {**left, "name": "right", "command": ["sh", "-c", "echo right; exec sleep 3600"]})
+    kubectl("apply", "--filename", "-", stdin=manifest(pair))
+    eventually("both speak", lambda: equal(
+        sorted(kubectl("logs", "pair", "--all-containers").split()), ["left", "right"]))
     kubectl("logs", "one", "--previous", code=1,
             err='previous terminated container "one" in pod "one" not found')
     kubectl("logs", "one", "--container=no", code=1, err="container no is not valid for pod one")
@@ -272,6 +283,14 @@ def labels_annotations_and_nodes():
     kubectl("uncordon", node, out="uncordoned")
     kubectl("drain", node, "--dry-run=server", "--ignore-daemonsets", "--force",
             "--delete-emptydir-data", out="evicting pod commands/one")
+    kubectl("label", "pod", "pair", "drained=yes")
+    drained = get("pod", "pair")["spec"]["nodeName"]
+    try:
+        kubectl("drain", drained, "--force", "--pod-selector=drained=yes",
+                out=f"pod/pair evicted.*node/{drained} drained")
+        kubectl("get", "pod", "pair", code=1, err="NotFound")
+    finally:
+        kubectl("uncordon", drained)
     kubectl("describe", "node", node, out="Conditions:.*Capacity:.*Allocated resources:")
     eventually("usage of the Node", lambda: kubectl(
         "top", "node", node, out=f"CPU.*MEMORY.*{node}"))

@@ -179,7 +179,7 @@ def what_this_machine_has_not():
     start("strict", sleeping, securityContext={"supplementalGroupsPolicy": "Strict"})
     for name, words in [
             ("bundle", "ClusterTrustBundle projection is not supported"),
-            ("users", "runtime does not support user namespaces"),
+            ("users", "does not support user namespaces"),
             ("recursive", "requested recursive read-only mode, but it is not supported"),
             ("strict", "SupplementalGroupsPolicy=Strict is not supported in this node")]:
         eventually(words, lambda n=name, w=words: w in kubectl("events", "--for", f"pod/{n}"))

@@ -209,14 +209,34 @@ def no_event_is_lost():
 
 
 @check
+def a_reflector_that_was_away_too_long_lists_again():
+    server = Writer()
+    space = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SPACE}}
+    eventually("a fresh namespace", lambda: server.ask(
+        "POST", "/api/v1/namespaces", json=space).status_code == 201)
+    reflector = Reflector(streams_lists=False)
+    reflector.list()
+    # The Store keeps 64 MiB of changes, before and after each.
+    for number in range(40):
+        body = {"metadata": {"name": "large"}, "data": {"text": f"{number:10}" * 100_000}}
+        made = server.ask("PUT" if number else "POST",
+                          Reflector.PATH + ("/large" if number else ""), json=body)
+        expect(made.ok, made.text)
+    reflector.start()
+    eventually("it has the newest", lambda: reflector.store["large"] == made.json())
+    expect(reflector.counts["lists"] == 2 and reflector.counts["events"] == 0, reflector.counts)
+    reflector.is_over = True
+    server.ask("DELETE", f"/api/v1/namespaces/{SPACE}")
+
+
+@check
 def an_old_version_is_gone_and_a_new_one_is_not():
     server = Server()
     old = server.ask("GET", "/api/v1/pods", params={
         "watch": "1", "resourceVersion": "1", "timeoutSeconds": "2"})
     if old.status_code == 200:
         events = [json.loads(line) for line in old.iter_lines()]
-        errors = [event for event in events if event["type"] == "ERROR"]
-        expect(all(error["object"]["reason"] == "Expired" for error in errors), errors)
+        expect([event["object"].get("reason") for event in events] == ["Expired"], events[:3])
     else:
         expect(old.status_code == 410 and old.json()["reason"] == "Expired", old.text)
     version = int(server.ask("GET", "/api/v1/pods").json()["metadata"]["resourceVersion"])

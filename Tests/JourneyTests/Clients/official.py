@@ -229,6 +229,13 @@ def logs_exec_attach_and_ports():
         core.connect_get_namespaced_pod_exec, "streams", SPACE, stdout=True, stderr=True,
         stdin=False, tty=True, command=["sh", "-c", "test -t 1 && echo terminal"])
     expect(plain == "terminal\r\n", plain)
+    sized = stream(
+        core.connect_get_namespaced_pod_exec, "streams", SPACE, stdin=True, stdout=True,
+        stderr=True, tty=True, _preload_content=False,
+        command=["sh", "-c", 'until [ "$(stty size)" = "33 111" ]; do sleep 0.1; done; exit 7'])
+    sized.write_channel(4, '{"Width": 111, "Height": 33}')
+    sized.run_forever(timeout=60)
+    expect(sized.returncode == 7, sized.returncode)
 
     attached = stream(
         core.connect_get_namespaced_pod_attach, "streams", SPACE, stdin=True, stdout=True,

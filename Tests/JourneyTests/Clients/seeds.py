@@ -275,6 +275,19 @@ def bandwidth_is_limited():
     # 4 Mbit/s, and half of that again for what was under way.
     eventually("the limit", lambda: 100_000 < received() < seconds * 500_000 * 1.5)
 
+    def taken():
+        send = f"timeout {seconds} nc {address} 81 </dev/zero"
+        receive = subprocess.Popen(
+            ["kubectl", "--namespace", SPACE, "exec", "qos", "--", "sh", "-c",
+             f"sleep {seconds + 2} | timeout {seconds + 2} nc -l -p 81 | wc -c"],
+            stdout=subprocess.PIPE, text=True)
+        eventually("it listens", lambda: ":81 " in inside("qos", "netstat", "-ltn"))
+        inside("nginx", "sh", "-c", send + "; true")
+        return int(receive.communicate(timeout=60)[0])
+
+    expect(taken() > 10_000_000, "the other bucket is full at first")
+    eventually("the limit", lambda: 100_000 < taken() < (seconds + 2) * 375_000 * 1.5)
+
 
 @check
 def everything_goes():

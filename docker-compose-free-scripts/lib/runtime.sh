@@ -1,0 +1,43 @@
+# containerd 2 with a crun of its time, for the tests of what Debian 12's runtime cannot do,
+# and a registry. They come from Debian 14, and are unpacked into a folder, so that no service of
+# theirs begins to run on the computer. Sourced after common.sh.
+
+# make_newer_runtime: fills the folder that PODMESH_RUNTIME can name.
+make_newer_runtime() {
+    runtime=$root/.build/newer-runtime
+    [ -d "$runtime" ] && return 0
+    say "fetching containerd 2"
+    new=$runtime.new
+    rm -rf "$new"
+    mkdir -p "$new/apt/lists/partial" "$new/apt/parts"
+    echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]' \
+        'http://deb.debian.org/debian forky main' >"$new/apt/sources.list"
+    newer_apt update
+    (cd "$new/apt" &&
+        newer_apt download containerd crun libc6 libblake3-0 libjson-c5 docker-registry)
+    for package in "$new"/apt/*.deb; do dpkg-deb --extract "$package" "$new"; done
+    rm -rf "$new/apt"
+    # crun needs a newer C library, which it finds where mount_runtime shows the folder.
+    libraries=/run/podmesh/runtime/usr/lib/$(gcc -print-multiarch)
+    loader=$(basename "$(patchelf --print-interpreter "$new/usr/bin/crun")")
+    patchelf --set-interpreter "$libraries/$loader" --force-rpath --set-rpath "$libraries" \
+        "$new/usr/bin/crun"
+    mv "$new" "$runtime"
+}
+
+# newer_apt ARGUMENTS…: apt-get with lists of its own, so that the computer's stay as they are.
+newer_apt() {
+    apt-get --quiet=2 --option Dir::Etc::SourceList="$new/apt/sources.list" \
+        --option Dir::Etc::SourceParts="$new/apt/parts" --option Dir::Cache="$new/apt" \
+        --option Dir::State::Lists="$new/apt/lists" --option Dir::State::Status=/dev/null \
+        --option APT::Sandbox::User=root "$@"
+}
+
+# mount_runtime FOLDER: inside of a machine, puts the folder's programs in place of the computer's.
+mount_runtime() {
+    mkdir /run/podmesh/runtime
+    mount --bind "$1" /run/podmesh/runtime
+    for program in containerd containerd-shim-runc-v2 ctr crun; do
+        mount --bind "/run/podmesh/runtime/usr/bin/$program" "/usr/bin/$program"
+    done
+}
