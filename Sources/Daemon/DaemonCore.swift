@@ -109,7 +109,7 @@ package struct DaemonCore: Sendable {
         ownMention = ByteSearch(for: Array("\"nodeName\":\"\(configuration.name)\"".utf8))
         identities = IdentityBook(store.snapshot)
         upkeep.installedSerial = configuration.certificate?.serial
-        upkeep.hasMoved = configuration.hasMoved
+        if configuration.hasMoved { upkeep.noteMove(at: now) }
         self.wallTime = wallTime
         let local = GossipMember(
             name: configuration.name,

@@ -73,7 +73,7 @@ extension GossipCore {
         case .state: answerOutdated(datagram.rumors, of: from, into: &out)
         case .offer(let offer): onOffer(offer, from: from, at: now, into: &out)
         case .join(let record):
-            onJoinRequest(record, from: from, at: now, into: &out)
+            onJoinRequest(record, from: from, address: address, at: now, into: &out)
         }
     }
 

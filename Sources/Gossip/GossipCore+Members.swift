@@ -199,14 +199,19 @@ extension GossipCore {
 
     /// A newcomer, or one that this machine has forgotten, asks to be told who is there.
     mutating func onJoinRequest(
-        _ record: GossipMember, from: MachineName, at now: Instant,
+        _ record: GossipMember, from: MachineName, address: PeerAddress, at now: Instant,
         into out: inout Outbox<GossipEffect>
     ) {
         guard record.name == from else { return }
         onMember(record, from: from, isState: false, at: now, into: &out)
-        // One whose claim did not win is told why, and asks again.
-        guard members[from] == record else { return }
-        sendOffer(to: from, wantsAnswer: true, into: &out)
+        guard let known = members[from] else { return }
+        // One whose claim did not win is told why, and asks again. An accusation is told anyway.
+        if known == record {
+            sendOffer(to: from, wantsAnswer: true, into: &out)
+        } else if known.status == .alive, known.address != record.address {
+            let news = GossipCodec.encode(Rumor.member(known))
+            send(.gossip, to: from, address: address, first: [news], into: &out)
+        }
     }
 
     /// Asks one failed member whether it is back. The ping carries the accusation, so a

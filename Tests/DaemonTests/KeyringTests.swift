@@ -35,6 +35,9 @@ struct RenewalTests {
                 .put(MachineRecord.key(of: name), record.document.bytes),
             ]))
         for _ in 0..<5 { machine.wake(after: .milliseconds(20)) }
+        // New keys would shut a copy out of the mesh before it hears that its name is taken.
+        #expect(machine.renewals.isEmpty)
+        machine.wake(after: .seconds(5))
         #expect(machine.renewals == [.address])
     }
 

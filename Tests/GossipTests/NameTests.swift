@@ -89,6 +89,18 @@ struct NameTests {
             ])
     }
 
+    @Test func `one that asks to join under the name of a later run is told of that run`() {
+        var bench = GossipCoreTests.Bench(peers: ["b"])
+        var copy = GossipCoreTests.Bench.member("b")
+        copy.address = PeerAddress(ip: "192.0.2.9", port: 7_946)
+        let join = GossipCodec.encode(GossipDatagram(.join(copy)))
+        let news = GossipDatagram(.gossip, rumors: [.member(GossipCoreTests.Bench.member("b"))])
+        #expect(
+            bench.step(.datagram(from: copy.name, address: copy.address, payload: join)) == [
+                .send(to: copy.name, address: copy.address, payload: GossipCodec.encode(news))
+            ])
+    }
+
     @Test func `an expelled member comes back with a newer certificate only`() {
         func member(serial: UInt64, incarnation: UInt64) -> GossipMember {
             GossipMember(

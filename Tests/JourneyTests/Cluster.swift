@@ -19,6 +19,8 @@ struct Cluster: Sendable {
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.
     static let newer = Cluster(of: 1, in: "newer", networks: ["172.30.93"], hasNewerRuntime: true)
+    /// Three machines, of which one ends up at another address.
+    static let moving = Cluster(of: 3, in: "moving", networks: ["172.30.94"])
 
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false

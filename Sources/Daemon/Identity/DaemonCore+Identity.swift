@@ -8,7 +8,7 @@ import Store
 /// When this machine looks after its own certificates and, as leader, after the keyring.
 struct IdentityUpkeep: Sendable {
     var deadline: Instant? = .zero
-    /// The shell was asked for new certificates and is given until then.
+    /// The shell is not asked for new certificates before then.
     var renewingUntil = Instant.zero
     /// The serial of the certificates in use; nil where nothing is sealed, as in the simulator.
     var installedSerial: UInt64?
@@ -22,6 +22,14 @@ struct IdentityUpkeep: Sendable {
     /// at from time to time.
     static let period = Span.seconds(10)
     static let renewalPatience = Span.seconds(30)
+    /// A machine that seems to have moved may be the copy of one that still runs. The mesh finds
+    /// that out within this time, as long as both have the same keys.
+    static let probation = Span.seconds(5)
+
+    mutating func noteMove(at now: Instant) {
+        hasMoved = true
+        renewingUntil = now + Self.probation
+    }
 
     mutating func lookAgain(at instant: Instant) {
         deadline = min(deadline ?? .distantFuture, instant)
@@ -105,9 +113,12 @@ extension DaemonCore {
         var reason = identities.renewal(of: configuration.name, at: wallTime)
         if upkeep.hasMoved { reason = .address }
         if !isInstalled { reason = .lost }
-        if upkeep.renewingUntil <= now, let reason {
-            upkeep.renewingUntil = now + IdentityUpkeep.renewalPatience
-            out.append(.renewCertificates(reason))
+        if let reason {
+            if upkeep.renewingUntil <= now {
+                upkeep.renewingUntil = now + IdentityUpkeep.renewalPatience
+                out.append(.renewCertificates(reason))
+            }
+            upkeep.lookAgain(at: upkeep.renewingUntil)
         }
         if isControlling, !upkeep.isAdvancing, identities.mayAdvance(at: wallTime, identityView) {
             upkeep.isAdvancing = true

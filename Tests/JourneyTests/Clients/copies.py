@@ -1,0 +1,64 @@
+"""A machine's disk is copied and started at another address."""
+import json
+import os
+import pathlib
+import subprocess
+
+from checks import check, eventually, expect, run
+from machines import Machine
+
+SCRIPTS = pathlib.Path(__file__).parents[3] / "docker-compose-free-scripts"
+CONFIGS = pathlib.Path(os.environ["PODMESH_CONFIGS"])
+FOLDERS = pathlib.Path(os.environ["PODMESH_STATE"], "machines")
+FIRST, ORIGINAL, COPY = Machine("machine-1"), Machine("machine-2"), Machine("machine-4")
+
+
+def script(name, machine):
+    subprocess.run([SCRIPTS / name, machine.name], check=True, timeout=60)
+
+
+def kubectl(machine, *arguments):
+    server = f"https://{machine.record()['address']}:6443"
+    line = ["kubectl", "--server", server, "--request-timeout", "2s", *arguments]
+    return subprocess.run(line, capture_output=True, timeout=30).returncode == 0
+
+
+def has_the_name(machine):
+    members = json.loads(FIRST.run("podmesh members --output json"))
+    seen = next(one for one in members if one["name"] == ORIGINAL.name)
+    expect(seen["status"] == "alive" and machine.record()["address"] in seen["address"], seen)
+    return kubectl(machine, "label", "node", ORIGINAL.name, f"at={machine.name}", "--overwrite")
+
+
+def copy_the_disk():
+    script("kill", ORIGINAL)
+    disk = FOLDERS / COPY.name / "disk"
+    disk.parent.mkdir()
+    subprocess.run(["cp", "--archive", FOLDERS / ORIGINAL.name / "disk", disk], check=True)
+    # Without it the machine starts no daemon by itself.
+    (disk / "etc/podmesh/member").unlink()
+    address = ORIGINAL.record()["address"]
+    text = (CONFIGS / f"{ORIGINAL.name}.yaml").read_text()
+    (CONFIGS / f"{COPY.name}.yaml").write_text(text.replace(address, address[:-1] + "4"))
+    script("start", ORIGINAL)
+    script("start", COPY)
+    eventually("the original is back", lambda: has_the_name(ORIGINAL))
+
+
+@check
+def the_copy_of_a_machine_that_runs_is_refused():
+    copy_the_disk()
+    done = subprocess.run(COPY.line("timeout 30 podmesh run"), capture_output=True, text=True)
+    expect(done.returncode != 0 and "had this name first" in done.stderr, done)
+    eventually("the original goes on", lambda: has_the_name(ORIGINAL))
+
+
+@check
+def the_copy_of_a_machine_that_is_gone_takes_its_place():
+    script("kill", ORIGINAL)
+    COPY.serve("podmesh run")
+    eventually("the copy serves at its own address", lambda: has_the_name(COPY))
+
+
+if __name__ == "__main__":
+    run()
