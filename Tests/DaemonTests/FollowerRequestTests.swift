@@ -16,7 +16,7 @@ import Testing
     private struct Pair {
         var machine: OneMachine
         let leader: MachineName
-        let term: UInt64
+        var term: UInt64
 
         init() throws {
             machine = try OneMachine()
@@ -47,6 +47,28 @@ import Testing
                 })
         }
 
+        /// Lets an update of the ConfigMap go to the leader, where another write comes first.
+        ///
+        /// - Returns: what was sent, and the command of that other write.
+        mutating func updateTooLate(
+            _ ticket: Ticket
+        ) throws -> (first: (origin: RaftOrigin, command: [UInt8]), other: [UInt8]) {
+            var user = UserInfo.system("kubernetes-admin")
+            user.groups.append("system:masters")
+            let update = APIRequest(
+                .put, "\(FollowerRequestTests.path)/map", contentType: "application/json",
+                body: Array(OneMachine.configMap("map", filling: 1).utf8), credential: .user(user))
+            let verdict = machine.core.view.evaluate(
+                ticket, update, flow: nil, at: WallTime(seconds: 1_700_000_100))
+            follow()
+            if case .write(let write) = verdict { machine.give(.evaluated(ticket, update, write)) }
+            let document = try #require(machine.core.store.snapshot[FollowerRequestTests.key])
+            let other = Transaction(
+                id: CommandID(origin: leader, epoch: 1, sequence: 1), preconditions: [],
+                operations: [.put(FollowerRequestTests.key, document.bytes)])
+            return (try sent(), other.encode())
+        }
+
         /// The leader has committed these commands.
         mutating func commit(_ commands: [[UInt8]]) throws {
             let last = machine.core.raft.lastIndex
@@ -65,26 +87,8 @@ import Testing
     /// A client that is told 429 tries again, and then its write takes effect twice.
     @Test func `the late refusal of a copy does not end what was proposed in its place`() throws {
         var pair = try Pair()
-        var user = UserInfo.system("kubernetes-admin")
-        user.groups.append("system:masters")
-        let update = APIRequest(
-            .put, "\(Self.path)/map", contentType: "application/json",
-            body: Array(OneMachine.configMap("map", filling: 1).utf8), credential: .user(user))
-        let verdict = pair.machine.core.view.evaluate(
-            Ticket(900), update, flow: nil, at: WallTime(seconds: 1_700_000_100))
-        guard case .write(let write) = verdict else {
-            Issue.record("not evaluated")
-            return
-        }
-        pair.follow()
-        pair.machine.give(.evaluated(Ticket(900), update, write))
-        let first = try pair.sent()
-        // Another write comes first, so the command changes nothing and is evaluated anew.
-        let document = try #require(pair.machine.core.store.snapshot[Self.key])
-        let other = Transaction(
-            id: CommandID(origin: pair.leader, epoch: 1, sequence: 1), preconditions: [],
-            operations: [.put(Self.key, document.bytes)])
-        try pair.commit([other.encode(), first.command])
+        let (first, other) = try pair.updateTooLate(Ticket(900))
+        try pair.commit([other, first.command])
         let second = try pair.sent()
         #expect(second.command != first.command)
         pair.machine.give(
@@ -92,6 +96,51 @@ import Testing
         #expect(pair.machine.responses[Ticket(900)] == nil)
         try pair.commit([second.command])
         #expect(pair.machine.responses[Ticket(900)]?.code == 200)
+    }
+
+    @Test func `two copies of a command that came too late are replaced by one`() throws {
+        var pair = try Pair()
+        let (first, other) = try pair.updateTooLate(Ticket(900))
+        let count = pair.machine.forwarded.count
+        try pair.commit([other, first.command, first.command])
+        let replacements = try pair.machine.forwarded[count...].filter {
+            try Transaction(decoding: $0.command).operations.first?.key == Self.key
+        }
+        #expect(replacements.count == 1)
+        try pair.commit(replacements.map(\.command))
+        #expect(pair.machine.responses[Ticket(900)]?.code == 200)
+    }
+
+    @Test func `what a leader decides as it steps down is not sent to the next one`() throws {
+        var pair = try Pair()
+        let node = Key(group: "", resource: "nodes", name: "machine-3")
+        pair.machine.request(
+            .post, "/api/v1/nodes",
+            body: #"""
+                {"metadata":{"name":"machine-3"},
+                 "status":{"conditions":[{"type":"Ready","status":"True"}]}}
+                """#)
+        let voter = try pair.machine.restartAndWinElection()
+        for _ in 0..<5 {
+            let match = pair.machine.core.raft.lastIndex
+            pair.machine.give(.raft(from: voter, .appendResponse(term: 2, match: match)))
+        }
+        // Up to the last moment in which it leads without an answer.
+        var ahead = pair.machine
+        for _ in 0..<1_000 where ahead.core.raft.role == .leader {
+            pair.machine = ahead
+            ahead.wake(after: .milliseconds(10))
+        }
+        // It sleeps until it is also time to give up on machines of which it never heard.
+        pair.machine.wake(after: pair.machine.core.configuration.limits.unheardAfter)
+        try #require(pair.machine.core.raft.role != .leader)
+        pair.term = 3
+        pair.follow()
+        pair.machine.wake(after: .milliseconds(200))
+        let written = try pair.machine.forwarded.flatMap {
+            try Transaction(decoding: $0.command).operations.map(\.key)
+        }
+        #expect(!written.contains(node))
     }
 
     /// The first page may be of a machine that is a moment ahead.

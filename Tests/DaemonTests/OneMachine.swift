@@ -100,6 +100,19 @@ struct OneMachine {
         give(.start(seeds: []))
     }
 
+    /// Starts the daemon again as one of three voters, and lets it lead in term 2.
+    ///
+    /// - Returns: who voted for it.
+    mutating func restartAndWinElection() throws -> MachineName {
+        try restartAlone(holding: core.store)
+        let other = try #require(MachineName("machine-2"))
+        for _ in 0..<100 where core.raft.role == .follower { wake(after: .milliseconds(100)) }
+        give(.raft(from: other, .preVoteResponse(term: 2, isGranted: true)))
+        give(.raft(from: other, .voteResponse(term: 2, isGranted: true)))
+        try #require(core.raft.role == .leader)
+        return other
+    }
+
     mutating func give(_ input: DaemonInput) {
         var inputs = [input]
         while !inputs.isEmpty {

@@ -158,14 +158,7 @@ struct RequestViewTests {
     @Test("one of three voters that leads evaluates writes at once, and answers nothing")
     func leader() throws {
         var machine = try OneMachine()
-        try machine.restartAlone(holding: machine.core.store)
-        let other = try #require(MachineName("machine-2"))
-        for _ in 0..<100 where machine.core.raft.role == .follower {
-            machine.wake(after: .milliseconds(100))
-        }
-        machine.give(.raft(from: other, .preVoteResponse(term: 2, isGranted: true)))
-        machine.give(.raft(from: other, .voteResponse(term: 2, isGranted: true)))
-        try #require(machine.core.raft.role == .leader)
+        let other = try machine.restartAndWinElection()
         #expect(throws: Failure.self) { try Self.create("a", Ticket(900), machine.core.view) }
         let match = machine.core.raft.lastIndex
         machine.give(.raft(from: other, .appendResponse(term: 2, match: match)))
