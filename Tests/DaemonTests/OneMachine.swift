@@ -3,6 +3,7 @@ import Base
 import Control
 import Daemon
 import Gossip
+import JSON
 import Kubelet
 import Objects
 import Raft
@@ -193,6 +194,16 @@ struct OneMachine {
                     method, path, query: query, contentType: "application/json",
                     body: Array(body.utf8), credential: .user(user), isUpgrade: isUpgrade)))
         return ticket
+    }
+
+    /// What a watch was shown, as `TYPE name`, without the ConfigMap that every namespace has.
+    func events(of ticket: Ticket) throws -> [String] {
+        let bytes = (watchBytes[ticket] ?? []).flatMap { $0 }
+        return try bytes.split(separator: UInt8(ascii: "\n")).map { line in
+            let event = try JSON(parsing: Array(line))
+            let name = event["object"]?["metadata"]?["name"]?.string ?? ""
+            return "\(event["type"]?.string ?? "") \(name)"
+        }.filter { !$0.hasSuffix("kube-root-ca.crt") }
     }
 
     static func configMap(_ name: String, filling: Int = 0) -> String {

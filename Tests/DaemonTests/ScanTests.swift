@@ -1,7 +1,6 @@
 import API
 import Base
 import Daemon
-import JSON
 import Store
 import Testing
 
@@ -35,15 +34,6 @@ import Testing
 
     private mutating func flood(_ count: Int) -> [Ticket] {
         (0..<count).map { _ in machine.request(.get, Self.path, as: "mallory") }
-    }
-
-    private func events(_ ticket: Ticket) throws -> [String] {
-        let bytes = (machine.watchBytes[ticket] ?? []).flatMap { $0 }
-        return try bytes.split(separator: UInt8(ascii: "\n")).map { line in
-            let event = try JSON(parsing: Array(line))
-            let name = event["object"]?["metadata"]?["name"]?.string ?? ""
-            return "\(event["type"]?.string ?? "") \(name)"
-        }.filter { !$0.hasSuffix("kube-root-ca.crt") }
     }
 
     @Test mutating func `who lists without pause keeps another waiting for a few lists`() {
@@ -94,8 +84,9 @@ import Testing
         machine.give(.cancelled(gone))
         while !machine.scans.isEmpty { machine.finishScan() }
         machine.request(.post, Self.path, body: OneMachine.configMap("d"))
-        #expect(try events(watch) == ["ADDED a", "ADDED b", "ADDED c", "DELETED b", "ADDED d"])
-        #expect(try events(gone) == [])
+        let shown = try machine.events(of: watch)
+        #expect(shown == ["ADDED a", "ADDED b", "ADDED c", "DELETED b", "ADDED d"])
+        #expect(try machine.events(of: gone) == [])
     }
 
     @Test mutating func `one user cannot have all watches`() {
@@ -118,7 +109,7 @@ import Testing
         let marked = machine.request(.get, Self.path, query: query + "true")
         let plain = machine.request(.get, Self.path, query: query + "false")
         for _ in 0..<125 { machine.wake(after: .seconds(1)) }
-        #expect(try events(marked) == ["BOOKMARK ", "BOOKMARK "])
-        #expect(try events(plain) == [])
+        #expect(try machine.events(of: marked) == ["BOOKMARK ", "BOOKMARK "])
+        #expect(try machine.events(of: plain) == [])
     }
 }

@@ -17,12 +17,7 @@ import Testing
     ) throws -> [String] {
         let ticket = machine.request(
             .get, Self.path, query: "watch=1&resourceVersion=\(revision.number)")
-        let bytes = (machine.watchBytes[ticket] ?? []).flatMap { $0 }
-        return try bytes.split(separator: UInt8(ascii: "\n")).map { line in
-            let event = try JSON(parsing: Array(line))
-            let name = event["object"]?["metadata"]?["name"]?.string ?? ""
-            return "\(event["type"]?.string ?? "") \(name)"
-        }.filter { !$0.hasSuffix("kube-root-ca.crt") }
+        return try machine.events(of: ticket)
     }
 
     @Test func `a watch that goes on is shown what happened meanwhile`() throws {
