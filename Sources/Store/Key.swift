@@ -132,6 +132,9 @@ package struct KeyRange: Hashable, Sendable {
         }
     }
 
+    /// The smallest key of the range behind another one, if that is given.
+    package func start(after key: Key?) -> Key { key.map { max($0.next, start) } ?? start }
+
     /// The smallest key that can stand behind the range; nil when none can.
     var end: Key? {
         switch scope {

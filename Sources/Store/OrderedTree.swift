@@ -5,13 +5,16 @@
 /// leaf when somebody else holds them, and changes them in place when nobody does. Nothing here
 /// is a class, so nothing needs a lock.
 ///
-/// Each node knows how many entries stand below it, so ranks and counts of ranges are O(log n).
+/// Each node knows how many entries stand below it, so ranks and counts of ranges are O(log n). It
+/// also knows a bound of the stamps with which they were written, so what is new is found without a
+/// look at the rest.
 ///
 /// Invariants, see ``checkInvariants()``:
 /// 1. Keys ascend strictly, over all nodes in order.
 /// 2. Every node but the root holds `entriesMin...entriesMax` entries.
 /// 3. A node has no children (a leaf) or one more than entries, and all leaves are equally deep.
 /// 4. `count` is the number of entries in the node and below.
+/// 5. No child has a later stamp than its parent.
 package struct OrderedTree<Value> {
     /// Arrays of a named type are copied and freed at a fraction of what those of tuples cost.
     package struct Entry {
@@ -24,15 +27,17 @@ package struct OrderedTree<Value> {
         }
     }
 
-    private var root = TreeNode<Value>(entries: [], children: [])
+    private var root = TreeNode<Value>(entries: [], children: [], stamp: 0)
 
     package init() {}
 
     /// A tree of entries whose keys ascend strictly, with nodes as full as they can be.
-    package init(ascending entries: [Entry]) {
+    ///
+    /// - Parameter stamp: none of them has a later one.
+    package init(ascending entries: [Entry], stamp: UInt64 = 0) {
         var height = 0
         while TreeNode<Value>.capacity(height: height) < entries.count { height += 1 }
-        root = TreeNode(ascending: entries[...], height: height)
+        root = TreeNode(ascending: entries[...], height: height, stamp: stamp)
     }
 
     package var count: Int { root.count }
@@ -42,18 +47,23 @@ package struct OrderedTree<Value> {
 
     /// Sets the value of `key`; returns the one before.
     @discardableResult
-    package mutating func updateValue(_ value: Value, forKey key: Key) -> Value? {
-        updateValue(forKey: key) { _ in value }
+    package mutating func updateValue(
+        _ value: Value, forKey key: Key, stamp: UInt64 = 0
+    ) -> Value? {
+        updateValue(forKey: key, stamp: stamp) { _ in value }
     }
 
     /// Sets the value of `key` to what `make` makes of the one before; returns that. Looks for the
     /// key once.
     @discardableResult
-    package mutating func updateValue(forKey key: Key, _ make: (Value?) -> Value) -> Value? {
-        let (previous, split) = root.update(key, make)
+    package mutating func updateValue(
+        forKey key: Key, stamp: UInt64 = 0, _ make: (Value?) -> Value
+    ) -> Value? {
+        let (previous, split) = root.update(key, stamp, make)
         if let split {
             let left = root
-            root = TreeNode(entries: [split.median], children: [left, split.right])
+            root = TreeNode(
+                entries: [split.median], children: [left, split.right], stamp: left.stamp)
         }
         return previous
     }
@@ -65,6 +75,14 @@ package struct OrderedTree<Value> {
         let removed = root.remove(key)
         if root.entries.isEmpty, let onlyChild = root.children.first { root = onlyChild }
         return removed
+    }
+
+    /// How many keys of a range stand behind `after`.
+    package func count(_ range: KeyRange, after: Key? = nil) -> Int {
+        let start = range.start(after: after)
+        // Most ranges that writes ask for hold nothing, such as a namespace's quotas.
+        guard let first = firstKey(from: start), range.contains(first) else { return 0 }
+        return (range.end.map(rank) ?? count) - rank(of: start)
     }
 
     /// The first key that does not stand before `key`.
@@ -79,6 +97,12 @@ package struct OrderedTree<Value> {
         from key: Key? = nil, _ body: (Key, Value) throws -> Bool
     ) rethrows {
         _ = try root.visit(from: key, body)
+    }
+
+    /// As ``forEach(from:_:)``, but visits only the entries that were written with a later stamp,
+    /// and some of their neighbours.
+    func forEach(from key: Key, newerThan stamp: UInt64, _ body: (Key, Value) -> Bool) {
+        _ = root.visit(from: key, newerThan: stamp, body)
     }
 
     /// Stops the process with the number of the invariant that is broken.
@@ -110,8 +134,11 @@ struct TreeNode<Value> {
     private(set) var entries: [Entry]
     private(set) var children: [TreeNode]
     private(set) var count: Int
+    /// No entry in the node or below was written with a later one.
+    private(set) var stamp: UInt64
 
-    init(entries: [Entry], children: [TreeNode]) {
+    init(entries: [Entry], children: [TreeNode], stamp: UInt64) {
+        self.stamp = stamp
         self.entries = entries
         self.children = children
         count = entries.count
@@ -126,9 +153,9 @@ struct TreeNode<Value> {
     }
 
     /// The fewest children that can take all entries, with equal shares: then none has too few.
-    init(ascending entries: ArraySlice<Entry>, height: Int) {
+    init(ascending entries: ArraySlice<Entry>, height: Int, stamp: UInt64) {
         guard height > 0 else {
-            self.init(entries: Array(entries), children: [])
+            self.init(entries: Array(entries), children: [], stamp: stamp)
             return
         }
         let below = Self.capacity(height: height - 1)
@@ -141,13 +168,14 @@ struct TreeNode<Value> {
         for child in 0..<childCount {
             let share = entries.endIndex - start - (childCount - child - 1)
             let end = start + (share + childCount - child - 1) / (childCount - child)
-            children.append(TreeNode(ascending: entries[start..<end], height: height - 1))
+            children.append(
+                TreeNode(ascending: entries[start..<end], height: height - 1, stamp: stamp))
             if child + 1 < childCount {
                 own.append(entries[end])
                 start = end + 1
             }
         }
-        self.init(entries: own, children: children)
+        self.init(entries: own, children: children, stamp: stamp)
     }
 
     var isLeaf: Bool { children.isEmpty }
@@ -196,13 +224,20 @@ struct TreeNode<Value> {
     }
 
     /// Visits everything when no key is given. Returns false when `body` stopped the visit.
-    func visit(from key: Key?, _ body: (Key, Value) throws -> Bool) rethrows -> Bool {
+    func visit(
+        from key: Key?, newerThan since: UInt64? = nil, _ body: (Key, Value) throws -> Bool
+    ) rethrows -> Bool {
+        if let since, stamp <= since { return true }
         let (first, isFound) = key.map(search) ?? (0, false)
-        if !isFound, !isLeaf, try !children[first].visit(from: key, body) { return false }
+        if !isFound, !isLeaf, try !children[first].visit(from: key, newerThan: since, body) {
+            return false
+        }
         for index in first..<entries.count {
             guard try body(entries[index].key, entries[index].value) else { return false }
             // Everything behind the first entry is behind the start, so it is not asked again.
-            if !isLeaf, try !children[index + 1].visit(from: nil, body) { return false }
+            if !isLeaf, try !children[index + 1].visit(from: nil, newerThan: since, body) {
+                return false
+            }
         }
         return true
     }
@@ -220,6 +255,7 @@ struct TreeNode<Value> {
         for child in children {
             let childDepth = child.checkedDepth(isRoot: false)
             precondition(depth == nil || depth == childDepth, "invariant 3: leaves at two depths")
+            precondition(child.stamp <= stamp, "invariant 5: \(child.stamp) below \(stamp)")
             depth = childDepth
             total += child.count
         }
@@ -235,8 +271,9 @@ extension TreeNode: Sendable where Value: Sendable {}
 extension TreeNode {
     /// Returns the value before and, when the node overflowed, what its parent must take in.
     mutating func update(
-        _ key: Key, _ make: (Value?) -> Value
+        _ key: Key, _ stamp: UInt64, _ make: (Value?) -> Value
     ) -> (previous: Value?, split: Split?) {
+        self.stamp = max(self.stamp, stamp)
         let (index, isFound) = search(key)
         if isFound {
             let previous = entries[index].value
@@ -248,7 +285,7 @@ extension TreeNode {
             count += 1
             return (nil, splitIfNeeded())
         }
-        let (previous, split) = children[index].update(key, make)
+        let (previous, split) = children[index].update(key, stamp, make)
         if previous == nil { count += 1 }
         guard let split else { return (previous, nil) }
         entries.insert(split.median, at: index)
@@ -262,7 +299,7 @@ extension TreeNode {
         let median = entries[middle]
         let right = TreeNode(
             entries: Self.withRoom(entries[(middle + 1)...]),
-            children: isLeaf ? [] : Array(children[(middle + 1)...]))
+            children: isLeaf ? [] : Array(children[(middle + 1)...]), stamp: stamp)
         entries = Self.withRoom(entries[..<middle])
         if !isLeaf { children.removeSubrange((middle + 1)...) }
         count -= right.count + 1
@@ -313,6 +350,8 @@ extension TreeNode {
     /// that can spare it, or becomes one with a sibling.
     private mutating func mend(_ index: Int) {
         guard children[index].entries.count < Self.entriesMin else { return }
+        // What the child gets has been in this node, or below it.
+        children[index].stamp = stamp
         if index > 0, children[index - 1].entries.count > Self.entriesMin {
             let (entry, child) = children[index - 1].takeLast()
             children[index].prepend(entries[index - 1], child)
@@ -359,5 +398,6 @@ extension TreeNode {
         entries.append(contentsOf: right.entries)
         children.append(contentsOf: right.children)
         count += 1 + right.count
+        stamp = max(stamp, right.stamp)
     }
 }

@@ -31,10 +31,7 @@ package struct Snapshot: Sendable {
 
     /// How many documents of a range stand behind `after`, in O(log n).
     package func count(_ range: KeyRange, after: Key? = nil) -> Int {
-        let start = Self.start(of: range, after: after)
-        // Most ranges that writes ask for hold nothing, such as a namespace's quotas.
-        guard let first = tree.firstKey(from: start), range.contains(first) else { return 0 }
-        return (range.end.map(tree.rank) ?? tree.count) - tree.rank(of: start)
+        tree.count(range, after: after)
     }
 
     /// Visits the documents of a range in key order until `body` returns false.
@@ -44,14 +41,22 @@ package struct Snapshot: Sendable {
         // Counting first is cheaper than asking each key whether it still belongs to the range.
         var remaining = count(range, after: after)
         guard remaining > 0 else { return }
-        try tree.forEach(from: Self.start(of: range, after: after)) { key, document in
+        try tree.forEach(from: range.start(after: after)) { key, document in
             remaining -= 1
             return try body(key, document) && remaining > 0
         }
     }
 
-    private static func start(of range: KeyRange, after: Key?) -> Key {
-        after.map { max($0.next, range.start) } ?? range.start
+    /// Visits the documents of a range that were written after a revision, in key order, at a cost
+    /// that does not grow with the others.
+    package func forEach(
+        in range: KeyRange, writtenAfter revision: Revision, _ body: (Key, Document) -> Void
+    ) {
+        tree.forEach(from: range.start, newerThan: revision.number) { key, document in
+            guard range.contains(key) else { return false }
+            if document.modRevision > revision { body(key, document) }
+            return true
+        }
     }
 
     /// All keys, in order.

@@ -115,7 +115,9 @@ package struct StoreCore: Sendable {
         case .put(let key, let bytes):
             var document = Document(
                 bytes: bytes, createRevision: revision, modRevision: revision)
-            let previous = timeline.snapshot.tree.updateValue(forKey: key) { previous in
+            let previous = timeline.snapshot.tree.updateValue(
+                forKey: key, stamp: revision.number
+            ) { previous in
                 if let previous { document.createRevision = previous.createRevision }
                 return document
             }

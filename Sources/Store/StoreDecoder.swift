@@ -114,7 +114,7 @@ package struct StoreDecoder: Sendable {
         }
         var snapshot = Snapshot()
         snapshot.revision = head.revision
-        snapshot.tree = OrderedTree(ascending: documents)
+        snapshot.tree = OrderedTree(ascending: documents, stamp: head.revision.number)
         documents = []
         let history = try Self.history(changes, after: head.compacted, before: snapshot, limits)
         return StoreCore(

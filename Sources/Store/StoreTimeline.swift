@@ -24,7 +24,8 @@ package struct StoreTimeline: Sendable {
         let start = past.revision
         history.forEachReversed(after: revision, through: start) { change in
             if let previous = change.previous {
-                past.tree.updateValue(previous, forKey: change.key)
+                past.tree.updateValue(
+                    previous, forKey: change.key, stamp: previous.modRevision.number)
             } else {
                 past.tree.removeValue(forKey: change.key)
             }
