@@ -1,17 +1,15 @@
 /// What the maker of a new document owns, written as `FieldsV1` in one walk over the document,
 /// without a ``FieldSet`` of it.
 enum CreatedFields {
-    private static let metadata = "metadata"
-
-    /// All fields but the ignored ones; nil when there is none. `metadata` itself belongs to
-    /// nobody, only what is in it.
+    /// All fields but the ignored ones; nil when there is none. The blank ones belong to nobody,
+    /// only what is in them.
     static func json(
         of document: JSON, _ schema: (any MergeSchema)?, ignoring ignored: FieldSet,
-        known: (member: String, fields: JSON)?
+        _ blank: FieldSet, known: (member: String, fields: JSON)?
     ) -> JSON? {
         guard case .object(var members) = document else { return nil }
         if let known { members[known.member] = nil }
-        var fields = Self.members(members, schema, ignored) { $0 != metadata }
+        var fields = Self.members(members, schema, ignored, blank)
         if let known {
             let name = "f:" + known.member
             let place = fields.firstIndex { $0.name > name } ?? fields.endIndex
@@ -22,10 +20,9 @@ enum CreatedFields {
 
     private typealias Entry = JSONObject.Member
 
-    /// - Parameter owns: whether a member belongs to the maker, or only what is in it.
     private static func members(
         _ members: JSONObject, _ schema: (any MergeSchema)?, _ ignored: FieldSet?,
-        _ owns: (String) -> Bool = { _ in true }
+        _ blank: FieldSet?
     ) -> [Entry] {
         var fields: [Entry] = []
         fields.reserveCapacity(members.count + 1)
@@ -33,9 +30,9 @@ enum CreatedFields {
             let element = FieldSet.PathElement.field(name)
             let inner = ignored?[element]
             if inner?.isMember ?? false { continue }
-            let isOwned = owns(name)
-            let entries = entries(of: value, schema?.member(name), inner, isOwned: isOwned)
-            if isOwned || !entries.isEmpty {
+            let place = blank?[element]
+            let entries = entries(of: value, schema?.member(name), inner, blank: place)
+            if place == nil || !entries.isEmpty {
                 fields.append(Entry(element.text, .object(JSONObject(distinct: entries))))
             }
         }
@@ -45,18 +42,18 @@ enum CreatedFields {
 
     /// What is in a value, and a mark that the value itself is owned, where there is more.
     private static func entries(
-        of value: JSON, _ schema: (any MergeSchema)?, _ ignored: FieldSet?, isOwned: Bool
+        of value: JSON, _ schema: (any MergeSchema)?, _ ignored: FieldSet?, blank: FieldSet?
     ) -> [Entry] {
         var entries: [Entry]
         switch value {
         case .object(let members) where !(schema?.isAtomicMap ?? false):
-            entries = Self.members(members, schema, ignored)
+            entries = Self.members(members, schema, ignored, blank)
         case .array(let elements) where (schema?.listType ?? .atomic) != .atomic:
             entries = Self.elements(elements, schema, ignored)
         default:
             return []
         }
-        if isOwned, !entries.isEmpty { entries.insert(Entry(".", .object([:])), at: 0) }
+        if blank == nil, !entries.isEmpty { entries.insert(Entry(".", .object([:])), at: 0) }
         return entries
     }
 
@@ -75,7 +72,7 @@ enum CreatedFields {
             let inner = ignored.flatMap { $0[element] }
             if inner?.isMember ?? false { continue }
             places[element] = fields.count
-            let entries = entries(of: value, schema?.element, inner, isOwned: true)
+            let entries = entries(of: value, schema?.element, inner, blank: nil)
             fields.append(Entry(element.text, .object(JSONObject(distinct: entries))))
         }
         fields.sort { $0.name < $1.name }

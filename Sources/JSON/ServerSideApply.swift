@@ -28,6 +28,9 @@ public struct ServerSideApply: Sendable {
     public let time: String
     /// Fields that this endpoint does not let the manager own, such as `status` on the main one.
     public let ignored: FieldSet
+    /// Objects and lists that a new document has before anybody writes: its maker owns only what is
+    /// in them.
+    public let blank: FieldSet
 
     public init(
         schema: (any MergeSchema)?, manager: String, apiVersion: String, subresource: String = "",
@@ -39,12 +42,13 @@ public struct ServerSideApply: Sendable {
         self.subresource = subresource
         self.time = time
         self.ignored = Self.unowned(and: ignored)
+        blank = FieldSet(fields: [["metadata"]])
     }
 
     /// As the other one, with what ``unowned(and:)`` gave, so that it is made once for many writes.
     public init(
         schema: (any MergeSchema)?, manager: String, apiVersion: String, subresource: String,
-        time: String, allIgnored: FieldSet
+        time: String, allIgnored: FieldSet, blank: FieldSet
     ) {
         self.schema = schema
         self.manager = manager
@@ -52,6 +56,7 @@ public struct ServerSideApply: Sendable {
         self.subresource = subresource
         self.time = time
         ignored = allIgnored
+        self.blank = blank
     }
 
     /// What nobody owns, and more.
@@ -91,7 +96,8 @@ public struct ServerSideApply: Sendable {
         let who = ManagedFields.Manager(
             name: manager, operation: .update, apiVersion: apiVersion, subresource: subresource)
         var document = new
-        if let fields = CreatedFields.json(of: new, schema, ignoring: ignored, known: known) {
+        let fields = CreatedFields.json(of: new, schema, ignoring: ignored, blank, known: known)
+        if let fields {
             document[path: ["metadata", "managedFields"]] =
                 [ManagedFields.json(who, time: time, fields: fields)]
         }
@@ -107,7 +113,8 @@ public struct ServerSideApply: Sendable {
             return writing(managed, into: new)
         }
         let comparison = (old ?? .object([:])).compared(to: new, schema: schema)
-        let changed = comparison.added.union(comparison.modified)
+        var changed = comparison.added.union(comparison.modified)
+        if old == nil { changed = changed.subtracting(blank) }
         let who = ManagedFields.Manager(
             name: manager, operation: .update, apiVersion: apiVersion, subresource: subresource)
         managed.remove(changed.union(comparison.removed), fromAllBut: who)

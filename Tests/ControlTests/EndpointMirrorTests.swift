@@ -51,11 +51,22 @@ import Testing
     @Test func thousandsOfSubsetsAreNotThousandsOfObjects() {
         var cluster = Self.cluster()
         let subsets = (1...150).map { port -> JSON in
-            ["addresses": [["ip": "10.1.2.3"]], "ports": [["port": .integer(port)]]]
+            ["addresses": [["ip": .string("10.1.2.\(port)")]], "ports": [["port": .integer(port)]]]
         }
         cluster.user { $0.must(.patch(Self.key, ["subsets": .array(subsets)])) }
         cluster.settle()
         #expect(Self.mirrors(cluster).count == 100)
+    }
+
+    @Test func subsetsWithTheSameAddressesAreOneSlice() {
+        var cluster = Self.cluster()
+        let servers: [(String, Int64)] = [("10.0.0.1", 80), ("10.0.0.2", 80), ("10.0.0.1", 90)]
+        let subsets = servers.map { ip, port -> JSON in
+            ["addresses": [["ip": .string(ip)]], "ports": [["port": .integer(port)]]]
+        }
+        cluster.user { $0.must(.patch(Self.key, ["subsets": .array(subsets)])) }
+        cluster.settle()
+        #expect(Self.mirrors(cluster).compactMap { $0["ports"]?.array?.count }.sorted() == [1, 2])
     }
 
     @Test func endpointsOfAUserGoWithTheirServiceAndMayComeBeforeIt() {

@@ -3,6 +3,20 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let defaultStorageClass = AdmissionPlugin(
+        resources: [.persistentVolumeClaims], onCreate: { $1.admitStorageClass(&$0.document) })
+
+    static let defaultIngressClass = AdmissionPlugin(
+        resources: [.ingresses], onCreate: { $1.admitIngressClass(&$0.document) })
+
+    static let claimExpansion = AdmissionPlugin(
+        resources: [.persistentVolumeClaims],
+        validate: { write, evaluation throws(StatusError) in
+            try evaluation.checkExpansion(of: write.document, replacing: write.old, write.target)
+        })
+}
+
 /// Which class is that of objects that name none.
 enum DefaultClass {
     /// Either annotation will do; the second one is that of old charts.

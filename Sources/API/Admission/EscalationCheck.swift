@@ -2,6 +2,20 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let escalation = AdmissionPlugin(
+        resources: [.roles, .clusterRoles, .roleBindings, .clusterRoleBindings],
+        onCreate: { write, evaluation throws(StatusError) in
+            try evaluation.checkEscalation(write.document, write.target)
+        },
+        onUpdate: { write, evaluation throws(StatusError) in
+            guard ["rules", "aggregationRule", "subjects"].contains(where: write.changes) else {
+                return
+            }
+            try evaluation.checkEscalation(write.document, write.target)
+        })
+}
+
 /// Nobody gives away, in a role or a binding, what he does not have himself, unless he is allowed
 /// to `escalate` the role or to `bind` it.
 extension Evaluation {

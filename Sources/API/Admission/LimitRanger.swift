@@ -2,6 +2,24 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let limitDefaults = AdmissionPlugin(
+        resources: [.pods],
+        onCreate: { write, evaluation throws(StatusError) in
+            try evaluation.applyLimitDefaults(&write.document, write.target)
+        })
+
+    /// What a Pod takes changes only when it is resized.
+    static let limitRanger = AdmissionPlugin(
+        resources: [.pods, .persistentVolumeClaims],
+        validate: { write, evaluation throws(StatusError) in
+            guard write.target.resource != .pods || write.old == nil || write.isResize else {
+                return
+            }
+            try evaluation.checkLimits(write.document, replacing: write.old, write.target)
+        })
+}
+
 /// LimitRanger: the LimitRanges of a namespace give containers what they leave out, and refuse
 /// what lies outside the bounds (`plugin/pkg/admission/limitranger`).
 extension Evaluation {

@@ -2,6 +2,11 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let podPreset = AdmissionPlugin(
+        resources: [.pods], onCreate: { $1.applyPodPresets(&$0.document, $0.target, &$0.writes) })
+}
+
 /// PodPreset (`settings.k8s.io/v1alpha1`): a new Pod gets the variables and volumes of every
 /// preset whose selector finds it, and an annotation for each preset that it got. When two of
 /// them, or one and the Pod, disagree, the Pod gets nothing at all, and an Event tells why.

@@ -3,6 +3,28 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let podPriority = AdmissionPlugin(
+        resources: [.pods],
+        onCreate: { write, evaluation throws(StatusError) in
+            try evaluation.admitPriority(&write.document, write.target)
+        },
+        beforeUpdate: { write, _ in
+            let before = write.old?["spec"] ?? [:]
+            write.document.update("spec") { spec in
+                for name in ["priority", "preemptionPolicy"] where spec[name] == nil {
+                    spec[name] = before[name]
+                }
+            }
+        })
+
+    static let globalDefaultPriority = AdmissionPlugin(
+        resources: [.priorityClasses],
+        validate: { write, evaluation throws(StatusError) in
+            try evaluation.checkGlobalDefault(write.document, write.target)
+        })
+}
+
 /// Priority: a Pod's class becomes a number, which the scheduler compares.
 extension Evaluation {
     func admitPriority(_ document: inout JSON, _ target: ResourceTarget) throws(StatusError) {

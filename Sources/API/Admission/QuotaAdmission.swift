@@ -2,6 +2,30 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let quotaUsage = AdmissionPlugin(
+        resources: [.resourceQuotas], onCreate: { $1.countQuota(&$0.document, $0.target) },
+        onUpdate: { if $0.changes("spec") { $1.countQuota(&$0.document, $0.target) } })
+
+    static let resourceQuota = AdmissionPlugin(
+        validate: { write, evaluation throws(StatusError) in
+            guard write.old == nil || mayTakeMore(write) else { return }
+            try evaluation.chargeQuotas(
+                write.document, replacing: write.old, write.target, &write.writes)
+        })
+
+    /// Whether an update can change what an object is charged.
+    private static func mayTakeMore(_ write: AdmittedWrite) -> Bool {
+        // By its deadline a Pod belongs to the quotas of those that end, or of the others.
+        func hasDeadline(_ pod: JSON?) -> Bool { pod?["spec"]?["activeDeadlineSeconds"] != nil }
+        return switch write.target.resource {
+        case .services, .persistentVolumeClaims: true
+        case .pods: write.isResize || hasDeadline(write.document) != hasDeadline(write.old)
+        default: false
+        }
+    }
+}
+
 /// ResourceQuota: what a namespace may use altogether. The quota's new count is written in the
 /// transaction that makes the object, under the condition that nobody else has changed the quota,
 /// so that any number of machines at once cannot exceed it. What becomes free is given back by the

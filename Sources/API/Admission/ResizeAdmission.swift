@@ -1,6 +1,19 @@
 import JSON
 import Objects
 
+extension AdmissionPlugin {
+    static let podResize = AdmissionPlugin(
+        resources: [.pods],
+        validate: { write, evaluation throws(StatusError) in
+            guard write.isResize else { return }
+            try evaluation.checkRoom(for: write.document, replacing: write.old, write.target)
+        })
+}
+
+extension AdmittedWrite {
+    var isResize: Bool { subresource == "resize" }
+}
+
 /// PodResizeValidator: a resize that the Pod's Node could never grant is refused at once, and not
 /// left to the Node.
 extension Evaluation {

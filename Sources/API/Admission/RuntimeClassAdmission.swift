@@ -2,6 +2,14 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let runtimeClass = AdmissionPlugin(
+        resources: [.pods],
+        onCreate: { write, evaluation throws(StatusError) in
+            try evaluation.admitRuntimeClass(&write.document, write.target)
+        })
+}
+
 /// RuntimeClass: a Pod's class must exist, and gives the Pod its overhead and the Nodes that have
 /// the runtime (KEP-688, KEP-585).
 extension Evaluation {

@@ -3,6 +3,18 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let serviceAccount = AdmissionPlugin(
+        resources: [.pods],
+        onCreate: { write, evaluation throws(StatusError) in
+            try evaluation.admitServiceAccount(&write.document, write.target)
+        },
+        onUpdate: { write, evaluation throws(StatusError) in
+            guard write.subresource == "ephemeralcontainers" else { return }
+            try evaluation.checkEphemeralSecrets(of: write.document, write.target)
+        })
+}
+
 /// ServiceAccount: every Pod runs as one, and gets its token unless it does not want to.
 extension Evaluation {
     private static let mountPath = "/var/run/secrets/kubernetes.io/serviceaccount"

@@ -3,6 +3,18 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    static let serviceAddresses = AdmissionPlugin(
+        resources: [.services], onCreate: allocate, onUpdate: allocate,
+        onRemove: { $2.releaseAddresses(of: $0, &$1) })
+
+    private static let allocate: Step = { write, evaluation throws(StatusError) in
+        guard write.subresource == nil else { return }
+        try evaluation.allocateAddresses(
+            &write.document, replacing: write.old, write.target, &write.writes)
+    }
+}
+
 /// Addresses and node ports of Services. Each that is given out is claimed by a document of its
 /// own, made in the same transaction under the condition that there is none yet, so two machines
 /// cannot give out the same one.

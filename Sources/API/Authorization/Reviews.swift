@@ -10,7 +10,7 @@ extension Evaluation {
     ) throws(StatusError) -> JSON {
         var review: JSON = [
             "kind": .string(kind.kind), "apiVersion": .string(kind.apiVersion),
-            "metadata": ["creationTimestamp": .string(now)],
+            "metadata": kind == .selfSubjectReview ? ["creationTimestamp": .string(now)] : [:],
         ]
         let spec = body.value["spec"] ?? [:]
         switch kind {

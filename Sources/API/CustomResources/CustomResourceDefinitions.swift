@@ -7,6 +7,9 @@ extension ResourceDefinition {
         subresources: [.status("CustomResourceDefinition")],
         schema: ApiextensionsV1.customResourceDefinition, columns: [.name, .createdAt],
         strategy: ResourceStrategy(
+            // What a definition has brought goes before it does.
+            deletion: DeletionStrategy(finalizer: CustomResource.cleanupFinalizer),
+            blank: ["spec.names"],
             finalizersNeedDomains: false, hasGeneration: true, needsVersion: true,
             defaults: DefinitionRules.applyDefaults,
             prepareForCreate: { document in

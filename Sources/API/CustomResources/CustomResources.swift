@@ -119,7 +119,7 @@ private struct CustomVersion: Sendable {
         let schema = schema
         let hasStatus = has("status")
         return ResourceStrategy(
-            finalizersNeedDomains: false, hasGeneration: true,
+            blank: [], finalizersNeedDomains: false, hasGeneration: true,
             isNewGeneration: { $0.content != $1.content }, needsVersion: true,
             prepareForCreate: { if hasStatus { $0["status"] = nil } },
             metadataKeptByStatus: MetaV1.clientFields,

@@ -9,6 +9,7 @@ extension ResourceDefinition {
         subresources: [.status("HorizontalPodAutoscaler")],
         schema: AutoscalingV1.horizontalPodAutoscaler, columns: AutoscalerTable.columns,
         strategy: ResourceStrategy(
+            defaults: AutoscalerConversion.applyDefaults,
             prepareForCreate: { document in
                 document["status"] = ["currentReplicas": 0, "desiredReplicas": 0]
             },
@@ -42,6 +43,13 @@ enum AutoscalerConversion {
     private static func isProcessor(_ metric: JSON, _ side: String) -> Bool {
         metric.text("type") == "Resource" && metric["resource"]?.text("name") == "cpu"
             && metric["resource"]?[side]?["averageUtilization"]?.integer != nil
+    }
+
+    /// Without any metric it is 80 % of the processor, as in version 2.
+    @Sendable static func applyDefaults(_ document: inout JSON) {
+        guard document["metadata"]?["annotations"]?[prefix + "metrics"] == nil else { return }
+        let name = "targetCPUUtilizationPercentage"
+        document.update("spec") { if $0[name] == nil { $0[name] = 80 } }
     }
 
     /// As version 1.

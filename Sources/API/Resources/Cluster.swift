@@ -14,8 +14,16 @@ extension ResourceDefinition {
         ],
         selectableFields: [SelectableField("status.phase")],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(
+                immortal: ["default", "kube-system", "kube-public"],
+                isHeld: { !($0["spec"]?.list("finalizers") ?? []).isEmpty },
+                prepareForWaiting: { document in
+                    document[path: ["metadata", "deletionGracePeriodSeconds"]] = nil
+                    document[path: ["status", "phase"]] = "Terminating"
+                }),
             nameFormat: .dnsLabel,
             defaults: { document in
+                document.update("status") { if $0.text("phase").isEmpty { $0["phase"] = "Active" } }
                 let name = document["metadata"]?.text("name") ?? ""
                 guard !name.isEmpty else { return }
                 document[path: ["metadata", "labels", "kubernetes.io/metadata.name"]] =
@@ -107,6 +115,7 @@ extension ResourceDefinition {
         ],
         schema: CoreV1.serviceAccount, columns: [.name, .age],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             prepareForCreate: keepNamesOfSecrets,
             prepareForUpdate: { document, _, _ in keepNamesOfSecrets(&document) },
             warnings: MountableSecrets.warnings,
@@ -121,6 +130,7 @@ extension ResourceDefinition {
         .leases, schema: CoordinationV1.lease,
         columns: [.name, TableColumn("Holder", "Who holds the lease."), .age],
         strategy: ResourceStrategy(
+            isFleeting: true, isRenewedOnRead: true,
             allowsCreateOnUpdate: true, needsVersion: true,
             validate: { document, v in
                 v.at("spec") { v in

@@ -7,6 +7,7 @@ extension ResourceDefinition {
         subresources: [.status("DaemonSet")], schema: AppsV1.daemonSet,
         columns: WorkloadTable.daemonSetColumns,
         strategy: ResourceStrategy(
+            blank: ResourceStrategy.blank(template: "spec.template") + ["spec.updateStrategy"],
             hasGeneration: true,
             defaults: { document in
                 document.update("spec") { spec in

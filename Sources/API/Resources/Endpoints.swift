@@ -6,7 +6,7 @@ extension ResourceDefinition {
         .endpoints, singularName: "endpoints", shortNames: ["ep"], schema: CoreV1.endpoints,
         columns: EndpointTable.endpointsColumns,
         strategy: ResourceStrategy(
-            allowsCreateOnUpdate: true, condense: joinSubsets,
+            allowsCreateOnUpdate: true,
             validate: { document, v in
                 v.each("subsets", of: document) { v, subset in
                     if subset.list("addresses").isEmpty, subset.list("notReadyAddresses").isEmpty {
@@ -28,36 +28,6 @@ extension ResourceDefinition {
             cells: EndpointTable.endpointsCells),
         deprecation: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice")
 
-    /// Subsets that differ in their ports alone become one, in the place of the first
-    /// (`RepackSubsets`).
-    @Sendable private static func joinSubsets(_ document: inout JSON) {
-        let subsets = document.list("subsets")
-        guard subsets.count > 1 else { return }
-        var joined: [(subset: JSON, ports: [JSON])] = []
-        var places: [String: Int] = [:]
-        var seen: Set<String> = []
-        for subset in subsets {
-            var addresses = subset
-            addresses["ports"] = nil
-            let text = addresses.text
-            let place = places[text] ?? joined.count
-            if place == joined.count {
-                places[text] = place
-                joined.append((addresses, []))
-            }
-            for port in subset.list("ports") where seen.insert("\(place) \(port.text)").inserted {
-                joined[place].ports.append(port)
-            }
-        }
-        guard joined.count < subsets.count else { return }
-        document["subsets"] = .array(
-            joined.map { entry in
-                var subset = entry.subset
-                if !entry.ports.isEmpty { subset["ports"] = .array(entry.ports) }
-                return subset
-            })
-    }
-
     static let endpointSlices = ResourceDefinition(
         .endpointSlices, schema: DiscoveryV1.endpointSlice, columns: EndpointTable.sliceColumns,
         strategy: ResourceStrategy(
@@ -66,6 +36,8 @@ extension ResourceDefinition {
                 ["endpoints", "ports"].contains { document[$0] != old[$0] }
                     || document["metadata"]?["labels"] != old["metadata"]?["labels"]
             },
+            // Only `v1beta1` could write it.
+            defaults: { $0.updateEach("endpoints") { $0["deprecatedTopology"] = nil } },
             validate: { document, v in
                 let count = document.list("endpoints").count
                 if count > 1_000 { v.at("endpoints") { $0.tooMany(count, limit: 1_000) } }

@@ -30,6 +30,7 @@ extension ResourceDefinition {
             },
         ],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(hasDependents: false), blank: ["source"], isFleeting: true,
             allowsCreateOnUpdate: true,
             validate: { validateEvent($0, about: "involvedObject", &$1) },
             cells: eventCells))

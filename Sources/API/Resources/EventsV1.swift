@@ -13,6 +13,7 @@ extension ResourceDefinition {
             SelectableField("type"),
         ],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(hasDependents: false), blank: ["deprecatedSource"],
             allowsCreateOnUpdate: true,
             validate: { validateEvent($0, about: "regarding", &$1) },
             validateNew: EventConversion.validateNew,

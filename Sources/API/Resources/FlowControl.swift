@@ -12,6 +12,7 @@ extension ResourceDefinition {
             TableColumn("MissingPL", "Whether there is no such priority level."),
         ],
         strategy: ResourceStrategy(
+            blank: ["spec.priorityLevelConfiguration"],
             hasGeneration: true, prepareForCreate: { $0["status"] = [:] },
             metadataKeptByStatus: MetaV1.clientFields, validate: FlowSchemaRules.validate,
             cells: FlowControlTable.schemaCells,

@@ -12,7 +12,13 @@ extension ResourceDefinition {
             }
         ],
         strategy: ResourceStrategy(
-            hasGeneration: true, orphansDependents: true,
+            deletion: DeletionStrategy(
+                orphansDependents: true,
+                orphanWarning: "child pods are preserved by default when jobs are deleted; set "
+                    + "propagationPolicy=Background to remove them or set "
+                    + "propagationPolicy=Orphan to suppress this warning"),
+            blank: ResourceStrategy.blank(template: "spec.template"),
+            hasGeneration: true,
             defaults: { document in
                 takeLabels(&document)
                 document.update("spec", JobRules.applyDefaults)
@@ -43,6 +49,8 @@ extension ResourceDefinition {
         subresources: [.status("CronJob")], schema: BatchV1.cronJob,
         columns: JobTable.cronJobColumns,
         strategy: ResourceStrategy(
+            blank: ResourceStrategy.blank(template: "spec.jobTemplate.spec.template")
+                + ["spec.jobTemplate.metadata"],
             hasGeneration: true,
             defaults: { document in
                 document.update("spec") { spec in

@@ -10,6 +10,7 @@ extension ResourceDefinition {
             TableColumn("Limit", "What is used, of what may be, of limits."), .age,
         ],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             prepareForCreate: { $0["status"] = [:] },
             validate: { document, v in
                 v.at("spec") { QuotaRules.validate(document["spec"] ?? [:], &$0) }

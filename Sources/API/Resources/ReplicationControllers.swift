@@ -8,7 +8,8 @@ extension ResourceDefinition {
         schema: CoreV1.replicationController, columns: WorkloadTable.replicaSetColumns,
         selectableFields: [SelectableField("status.replicas")],
         strategy: ResourceStrategy(
-            hasGeneration: true, orphansDependents: true,
+            deletion: DeletionStrategy(orphansDependents: true),
+            hasGeneration: true,
             defaults: { document in
                 let labels = document["spec"]?["template"]?["metadata"]?["labels"]
                 document.update("spec") { spec in
@@ -42,6 +43,8 @@ extension ResourceDefinition {
     static let podTemplates = ResourceDefinition(
         .podTemplates, schema: CoreV1.podTemplate, columns: WorkloadTable.podTemplateColumns,
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
+            blank: ResourceStrategy.blank(template: "template"),
             hasGeneration: true, isNewGeneration: { $0["template"] != $1["template"] },
             defaults: { $0.update("template") { $0.update("spec", PodDefaults.apply) } },
             validate: { document, v in

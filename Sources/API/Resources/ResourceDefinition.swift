@@ -20,6 +20,10 @@ package final class ResourceDefinition: Sendable {
     /// What a field selector may ask for besides `metadata.name` and `metadata.namespace`.
     package let selectableFields: [SelectableField]
     let strategy: ResourceStrategy
+    /// The plugins that hear of its writes, in their order.
+    let admission: [AdmissionPlugin]
+    /// ``ResourceStrategy/blank``, with all that is on the way there.
+    let blank: FieldSet
     /// Serves the texts that the Store holds.
     let renderer: DocumentRenderer
     /// What a write to `status` leaves as it is, so that its writer does not own it.
@@ -63,6 +67,12 @@ package final class ResourceDefinition: Sendable {
         self.columns = columns
         self.selectableFields = selectableFields
         self.strategy = strategy
+        admission = AdmissionPlugin.chain(for: resource)
+        blank = FieldSet(
+            fields: (strategy.blank + ["metadata"]).flatMap { path in
+                let names = path.split(separator: ".").map(String.init)
+                return names.indices.map { Array(names[...$0]) }
+            })
         renderer = DocumentRenderer(resource)
         keptByStatus = ServerSideApply.unowned(
             and: FieldSet(
@@ -89,6 +99,10 @@ package final class ResourceDefinition: Sendable {
     }
 
     package var hasStatusSubresource: Bool { subresource("status") != nil }
+
+    /// Whether the items of a list have `apiVersion` and `kind`. Those of built-in types have not:
+    /// the list tells them.
+    var itemsNameType: Bool { custom != nil }
 }
 
 /// A path under an object, such as `pods/web/log`.
@@ -156,6 +170,16 @@ extension JSON {
 /// What is particular to a resource beyond its schema: how its documents are completed, judged
 /// and printed.
 struct ResourceStrategy: Sendable {
+    var deletion = DeletionStrategy()
+    /// What Go's zero value of the type has besides `metadata`, as paths with dots. Who makes an
+    /// object owns what he puts there, not the places themselves.
+    var blank = ["spec"]
+    /// Whether podmesh's own parts write so many that their owners are not worth the bytes.
+    var isFleeting = false
+    /// Whether the mesh renews objects for whoever reads them; see ``MachineContacts``.
+    var isRenewedOnRead = false
+    /// Whether mutating webhooks see what the built-in plugins add to a new object.
+    var isAdmittedBeforeWebhooks = false
     /// What `metadata.name` must look like.
     var nameFormat: StringFormat = .dnsSubdomain
     /// Whether a finalizer that is no standard one must be a path in a domain.
@@ -170,9 +194,6 @@ struct ResourceStrategy: Sendable {
     var allowsCreateOnUpdate = false
     /// Whether a client's update must name the version that it is based on.
     var needsVersion = false
-    /// Whether a deletion that says nothing of dependents leaves them, as the first versions of the
-    /// resource did.
-    var orphansDependents = false
     /// Defaults that depend on other fields; those that do not are in the schema.
     var defaults: @Sendable (inout JSON) -> Void = { _ in }
     /// Completes a new document, after defaults.
@@ -184,8 +205,6 @@ struct ResourceStrategy: Sendable {
     var metadataKeptByStatus: Set<String> = []
     /// Subresources besides `status` that write a part of the status.
     var statusWriters: Set<String> = []
-    /// Brings a good document into the form in which it is kept.
-    var condense: @Sendable (inout JSON) -> Void = { _ in }
     /// Judges the part of a document that is the resource's own; metadata and what the schema says
     /// have been judged before.
     var validate: @Sendable (JSON, inout Validation) -> Void = { _, _ in }
@@ -209,4 +228,35 @@ struct ResourceStrategy: Sendable {
     var rowConditions: @Sendable (JSON) -> [JSON] = { _ in [] }
     /// What the rows of a table are sorted by before their names.
     var rowNumber: (@Sendable (JSON) -> Int64)?
+}
+
+extension ResourceStrategy {
+    /// The ``blank`` of a type that has a template of Pods at that path.
+    static func blank(template path: String) -> [String] {
+        [path + ".metadata", path + ".spec.containers"]
+    }
+}
+
+/// What is particular to the end of a resource's objects.
+struct DeletionStrategy: Sendable {
+    /// Whether the answer is the object rather than a Status.
+    var returnsObject = false
+    /// Whether anybody looks for what the objects own.
+    var hasDependents = true
+    /// Whether a client's deletion that says nothing of dependents leaves them, as the first
+    /// versions of the resource did.
+    var orphansDependents = false
+    /// What that client is told.
+    var orphanWarning: String?
+    /// Names that the cluster itself needs.
+    var immortal: [String] = []
+    /// What an object gets when it is first deleted.
+    var finalizer: String?
+    /// Seconds that an object has to end, given those that were asked for; nil where there is no
+    /// grace.
+    var gracePeriod: (@Sendable (JSON, Int64?) -> Int64)?
+    /// Whether something besides `metadata.finalizers` holds an object back.
+    var isHeld: @Sendable (JSON) -> Bool = { _ in false }
+    /// Completes an object that begins to wait for its finalizers.
+    var prepareForWaiting: @Sendable (inout JSON) -> Void = { _ in }
 }

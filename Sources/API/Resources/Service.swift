@@ -9,8 +9,12 @@ extension ResourceDefinition {
         columns: ServiceTable.columns,
         selectableFields: [SelectableField("spec.clusterIP"), SelectableField("spec.type")],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             nameFormat: .dnsLabel, allowsCreateOnUpdate: true, defaults: applyServiceDefaults,
-            prepareForCreate: { $0["status"] = ["loadBalancer": [:]] },
+            prepareForCreate: { document in
+                document.update("spec", completeAddresses)
+                document["status"] = ["loadBalancer": [:]]
+            },
             prepareForUpdate: keepAddresses, validate: ServiceRules.validate,
             validateUpdate: ServiceRules.validateUpdate,
             validateStatus: StatusRules.validateService,
@@ -39,22 +43,10 @@ extension ResourceDefinition {
                     port["targetPort"] = port["port"]
                 }
             }
-            guard type != "ExternalName" else { return }
+            guard type != "ExternalName" else { return spec["internalTrafficPolicy"] = nil }
             if spec.text("internalTrafficPolicy").isEmpty {
                 spec["internalTrafficPolicy"] = "Cluster"
             }
-            // Without addresses and Pods of its own a Service may have any family.
-            let isOpen = isHeadless && (spec["selector"] ?? [:]) == [:]
-            if spec.text("ipFamilyPolicy").isEmpty {
-                spec["ipFamilyPolicy"] = isOpen ? "RequireDualStack" : "SingleStack"
-            }
-            if spec.list("ipFamilies").isEmpty { spec["ipFamilies"] = ["IPv4"] }
-            if isOpen, spec.text("ipFamilyPolicy") != "SingleStack",
-                let first = spec.list("ipFamilies").first, spec.list("ipFamilies").count == 1
-            {
-                spec["ipFamilies"] = [first, first == "IPv4" ? "IPv6" : "IPv4"]
-            }
-            applyClusterAddress(&spec)
         }
         guard ServiceRules.isLoadBalancer(document["spec"] ?? [:]) else { return }
         document.update("status") { status in
@@ -64,6 +56,23 @@ extension ResourceDefinition {
                     entry["ipMode"] = "VIP"
                 }
             }
+        }
+    }
+
+    /// What the server chooses, so that no manager owns it.
+    private static func completeAddresses(_ spec: inout JSON) {
+        applyClusterAddress(&spec)
+        guard spec.text("type") != "ExternalName" else { return }
+        // Without addresses and Pods of its own a Service may have any family.
+        let isOpen = spec.text("clusterIP") == "None" && (spec["selector"] ?? [:]) == [:]
+        if spec.text("ipFamilyPolicy").isEmpty {
+            spec["ipFamilyPolicy"] = isOpen ? "RequireDualStack" : "SingleStack"
+        }
+        if spec.list("ipFamilies").isEmpty { spec["ipFamilies"] = ["IPv4"] }
+        if isOpen, spec.text("ipFamilyPolicy") != "SingleStack",
+            let first = spec.list("ipFamilies").first, spec.list("ipFamilies").count == 1
+        {
+            spec["ipFamilies"] = [first, first == "IPv4" ? "IPv6" : "IPv4"]
         }
     }
 
@@ -85,6 +94,7 @@ extension ResourceDefinition {
     ) {
         guard subresource == nil, let oldSpec = old["spec"] else { return }
         document.update("spec") { spec in
+            completeAddresses(&spec)
             if spec.text("type") != "ExternalName", oldSpec.text("type") != "ExternalName" {
                 for name in ["clusterIP", "clusterIPs"]
                 where spec[name] == nil || spec[name] == "" { spec[name] = oldSpec[name] }

@@ -7,6 +7,7 @@ extension ResourceDefinition {
         subresources: [.status("StatefulSet"), .scale], schema: AppsV1.statefulSet,
         columns: WorkloadTable.statefulSetColumns,
         strategy: ResourceStrategy(
+            blank: ResourceStrategy.blank(template: "spec.template") + ["spec.updateStrategy"],
             hasGeneration: true,
             defaults: { document in
                 document.update("spec") { spec in

@@ -7,6 +7,7 @@ extension ResourceDefinition {
         .persistentVolumes, shortNames: ["pv"], subresources: [.status("PersistentVolume")],
         schema: CoreV1.persistentVolume, columns: StorageTable.volumeColumns,
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             prepareForCreate: { document in
                 var status: JSON = ["phase": "Pending"]
                 status["lastPhaseTransitionTime"] = document["metadata"]?["creationTimestamp"]
@@ -21,6 +22,7 @@ extension ResourceDefinition {
         subresources: [.status("PersistentVolumeClaim")], schema: CoreV1.persistentVolumeClaim,
         columns: StorageTable.claimColumns,
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true), blank: ["spec.resources"],
             prepareForCreate: { document in
                 document["status"] = ["phase": "Pending"]
                 document.update("spec") { StorageRules.completeSource(&$0) }
@@ -307,4 +309,16 @@ enum StorageRules {
             $0.forbidden("field can not be less than status.capacity")
         }
     }
+}
+
+extension AdmissionPlugin {
+    static let volumePhase = AdmissionPlugin(
+        resources: [.persistentVolumes],
+        onUpdate: { write, evaluation in
+            guard write.subresource == "status" else { return }
+            let before = write.old?["status"] ?? [:]
+            write.document.update("status") {
+                StorageRules.datePhase(of: &$0, replacing: before, at: evaluation.now)
+            }
+        })
 }

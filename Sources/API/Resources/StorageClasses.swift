@@ -7,6 +7,7 @@ extension ResourceDefinition {
         .storageClasses, shortNames: ["sc"], schema: StorageV1.storageClass,
         columns: StorageTable.classColumns,
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             validate: { document, v in
                 let name = document.text("provisioner")
                 guard !name.isEmpty else { return }
@@ -32,6 +33,7 @@ extension ResourceDefinition {
         .volumeAttributesClasses, shortNames: ["vac"], schema: StorageV1.volumeAttributesClass,
         columns: [.name, TableColumn("DriverName", "The driver that knows the settings."), .age],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             validate: { document, v in
                 guard (document["parameters"] ?? [:]).members.isEmpty else { return }
                 v.at("parameters") { $0.required("must contain at least one key/value pair") }
@@ -49,8 +51,17 @@ extension ResourceDefinition {
         .volumeAttachments, subresources: [.status("VolumeAttachment")],
         schema: StorageV1.volumeAttachment, columns: StorageTable.attachmentColumns,
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true), blank: ["spec.source"],
             needsVersion: true, prepareForCreate: { $0["status"] = ["attached": false] },
             metadataKeptByStatus: MetaV1.clientFields,
+            validate: { document, v in
+                guard let source = document["spec"]?["source"] else { return }
+                let words = "must specify exactly one of inlineVolumeSpec and persistentVolumeName"
+                let count = source.present(of: ["inlineVolumeSpec", "persistentVolumeName"]).count
+                v.at(["spec", "source"]) { v in
+                    if count == 0 { v.required(words) } else if count > 1 { v.forbidden(words) }
+                }
+            },
             validateUpdate: { document, old, _, v in
                 if document["spec"] != old["spec"] {
                     v.at("spec") { $0.invalid(document["spec"], "field is immutable") }
@@ -61,6 +72,7 @@ extension ResourceDefinition {
     static let csiDrivers = ResourceDefinition(
         .csiDrivers, schema: StorageV1.csiDriver, columns: StorageTable.driverColumns,
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true),
             hasGeneration: true, needsVersion: true,
             defaults: { document in
                 document.update("spec") { spec in
@@ -121,21 +133,22 @@ extension ResourceDefinition {
         columns: [
             .name, TableColumn("Drivers", type: "integer", "Number of drivers."), .age,
         ],
-        strategy: ResourceStrategy(needsVersion: true, cells: { document, now in
-            let drivers = document["spec"]?.list("drivers").count ?? 0
-            return [document.name, .integer(Int64(drivers)), document.age(at: now)]
-        }))
+        strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true), blank: ["spec.drivers"],
+            needsVersion: true,
+            validate: { document, v in
+                let spec = document["spec"] ?? [:]
+                v.at("spec") { PodRules.validateUnique("drivers", by: "name", of: spec, &$0) }
+            },
+            cells: { document, now in
+                let drivers = document["spec"]?.list("drivers").count ?? 0
+                return [document.name, .integer(Int64(drivers)), document.age(at: now)]
+            }))
 
     static let csiStorageCapacities = ResourceDefinition(
         .csiStorageCapacities, schema: StorageV1.csiStorageCapacity,
-        columns: [
-            .name, TableColumn("StorageClassName", "The class of storage."),
-            TableColumn("Capacity", "How much is left."),
-        ],
+        columns: [.name, .createdAt],
         strategy: ResourceStrategy(needsVersion: true, cells: { document, _ in
-            [
-                document.name, .string(document.text("storageClassName")),
-                document["capacity"] ?? "",
-            ]
+            [document.name, document["metadata"]?["creationTimestamp"] ?? ""]
         }))
 }

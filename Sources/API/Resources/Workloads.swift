@@ -7,6 +7,7 @@ extension ResourceDefinition {
         subresources: [.status("Deployment"), .scale], schema: AppsV1.deployment,
         columns: WorkloadTable.deploymentColumns,
         strategy: ResourceStrategy(
+            blank: ResourceStrategy.blank(template: "spec.template") + ["spec.strategy"],
             hasGeneration: true,
             isNewGeneration: { document, old in
                 document["spec"] != old["spec"]
@@ -44,6 +45,7 @@ extension ResourceDefinition {
         columns: WorkloadTable.replicaSetColumns,
         selectableFields: [SelectableField("status.replicas")],
         strategy: ResourceStrategy(
+            blank: ResourceStrategy.blank(template: "spec.template"),
             hasGeneration: true,
             defaults: { $0.update("spec", WorkloadRules.applyTemplateDefaults) },
             prepareForCreate: { $0["status"] = ["replicas": 0] },

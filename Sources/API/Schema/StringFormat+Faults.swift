@@ -30,6 +30,7 @@ extension StringFormat {
             return IPText.fault(of: text).map { [$0] } ?? []
         case .pathSegment:
             if text == "." || text == ".." { return ["may not be '\(text)'"] }
+            guard text.utf8.contains(where: { $0 == 0x2F || $0 == 0x25 }) else { return [] }
             return ["/", "%"].filter { text.contains($0) }.map { "may not contain '\($0)'" }
         }
     }

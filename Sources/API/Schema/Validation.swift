@@ -111,8 +111,8 @@ package struct Validation: Sendable {
         add(FieldError(.duplicate, field, value: value, detail))
     }
 
-    package mutating func notFound(_ value: JSON) {
-        add(FieldError(.notFound, field, value: value))
+    package mutating func notFound(_ value: JSON, _ detail: String = "") {
+        add(FieldError(.notFound, field, value: value, detail))
     }
 
     package mutating func notSupported(_ value: JSON, _ supported: [String]) {

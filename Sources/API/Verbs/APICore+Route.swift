@@ -130,6 +130,9 @@ extension APICore {
         _ request: APIRequest, _ target: ResourceTarget, _ query: QueryParameters,
         _ evaluation: inout Evaluation
     ) throws(StatusError) -> APIOutcome {
+        if let name = target.name, let fault = StringFormat.pathSegment.faults(of: name).first {
+            throw StatusError(.badRequest, "Name parameter invalid: \(quotedText(name)): \(fault)")
+        }
         if let path = target.proxiedPath {
             guard request.method != .other else { throw StatusError.methodNotAllowed }
             return try evaluation.connect(toProxy: target, path, request)

@@ -17,6 +17,7 @@ package struct APICore: Sendable {
     var policies = PolicyIndex()
     private var webhooks = WebhookIndex()
     private var admission = AdmissionPolicyIndex()
+    private let indexes = SelectorIndexes()
     /// Told before a request that ``MachineContacts/matter(to:)``.
     package var contacts = MachineContacts()
     /// Whether this machine knows who leads the log; told before a request that
@@ -150,9 +151,8 @@ package struct APICore: Sendable {
             outcome = try route(request, &evaluation)
         } catch {
             var response = APIResponse.status(error)
-            if evaluation.isJudged {
-                response.headers += APIResponse.warningHeaders(evaluation.admissionWarnings)
-            }
+            response.headers += APIResponse.warningHeaders(
+                evaluation.decodingWarnings + evaluation.admissionWarnings)
             outcome = .respond(response)
         }
         if var inquiry = evaluation.inquiry, inquiry.isOpen {
@@ -169,6 +169,7 @@ package struct APICore: Sendable {
             registry: registry, configuration: configuration, snapshot: snapshot, wall: wall,
             random: random)
         evaluation.contacts = contacts
+        evaluation.indexes = indexes
         evaluation.admissionPolicies = admission
         if request.needsRoles || !admission.isEmpty {
             evaluation.authorizer = Authorizer(roles: policies.roles, snapshot: snapshot)

@@ -30,6 +30,7 @@ extension Evaluation {
         _ target: ResourceTarget, _ document: JSON, warnings: [String], code: Int,
         isApplied: Bool = false
     ) throws(StatusError) -> Planned {
+        decodingWarnings = warnings
         try checkMayBeMade(target)
         var document = document
         try placeInNamespace(&document, target)
@@ -49,18 +50,16 @@ extension Evaluation {
         if let existing = snapshot[target.key] { throw alreadyExists(existing, target) }
         target.definition.applyDefaults(&document)
         let isOwned = try askMutators(&document, target, isApplied: isApplied)
+        // What the server adds from here on belongs to nobody.
+        if !isOwned, tracksManagers(of: target) { document = owned(document, target) }
         target.definition.prepareForCreate(&document)
         document = target.definition.canonical(document)
-        // What admission adds belongs to nobody, so that a later apply does not remove it.
-        if !isOwned, target.definition.tracksManagers {
-            document = owned(document, target)
-        }
         try restrictNode(document, replacing: nil, target)
-        try admitCreate(&document, target, &writes)
+        try admit(\.onCreate, &document, replacing: nil, target, &writes)
         let errors = target.definition.validateCreate(document, zones: configuration.zones)
         guard errors.isEmpty else { throw target.definition.invalid(document, errors) }
         let warnings = self.warnings(warnings, of: document, replacing: nil, target)
-        try checkAdmission(document, replacing: nil, target, &writes)
+        try checkAdmission(&document, replacing: nil, target, &writes)
         try askValidators(document, target)
         document = target.definition.stored(document)
         if options.isDryRun {
@@ -199,14 +198,10 @@ struct Writes: Sendable {
 }
 
 extension ResourceDefinition {
-    /// Events and Leases change often and by one writer; their owners are not worth the bytes.
-    var tracksManagers: Bool { resource != .leases && resource != .events }
-
     /// The document as the Store keeps it: without a version, names and labels early and managed
     /// fields last in the metadata, so that a look at labels is short.
     func stored(_ document: JSON) -> JSON {
         var document = canonical(document)
-        strategy.condense(&document)
         guard let metadata = document["metadata"]?.object else { return document }
         let first = [
             "name", "generateName", "namespace", "uid", "generation", "creationTimestamp",

@@ -5,7 +5,7 @@ import Store
 
 /// Deletion, which takes several steps where a grace period or finalizers ask for it:
 ///
-///     live ─delete→ (finalizers, or a Pod's grace) deletionTimestamp set
+///     live ─delete→ (finalizers, or a grace period) deletionTimestamp set
 ///                     ├─delete with a shorter grace→ deletionTimestamp moved up
 ///                     └─last finalizer gone, grace over→ removed
 ///     live ─delete→ (neither) removed
@@ -28,8 +28,8 @@ extension Evaluation {
         let definition = target.definition
         let response: PendingResponse
         switch step {
-        case .remove where !definition.returnsDeletedObject:
-            var status = pending(plain: Self.success(old, target))
+        case .remove where !definition.strategy.deletion.returnsObject:
+            var status = pending(plain: Self.success(old, target), warnings: admissionWarnings)
             status.written = old
             response = status
         case .remove(let last):
@@ -55,13 +55,9 @@ extension Evaluation {
         }
     }
 
-    /// Few know that the Pods of a Job that is deleted with no more ado stay.
     private mutating func warnOfOrphans(_ target: ResourceTarget, _ options: DeleteOptions) {
-        let text =
-            "child pods are preserved by default when jobs are deleted; set "
-            + "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to "
-            + "suppress this warning"
-        guard target.resource == .jobs, options.propagation == nil,
+        guard let text = target.definition.strategy.deletion.orphanWarning,
+            options.propagation == nil,
             options.leavesDependents(target.definition), !admissionWarnings.contains(text)
         else { return }
         admissionWarnings.append(text)
@@ -83,7 +79,7 @@ extension Evaluation {
         var writes = Writes()
         writes.preconditions.append(.unchanged(target.key, since: current.modRevision))
         writes.operations.append(.delete(target.key))
-        if target.resource == .services { releaseAddresses(of: old, &writes) }
+        for plugin in target.definition.admission { plugin.onRemove?(old, &writes, self) }
         return writes.commit(response)
     }
 
@@ -119,10 +115,11 @@ extension Evaluation {
         document[path: ["metadata", "finalizers"]] = finalizers.isEmpty ? Optional.none : list
         let isMarked = old["metadata"]?["deletionTimestamp"]?.string != nil
 
-        if target.resource == .pods {
+        let deletion = target.definition.strategy.deletion
+        if let gracePeriod = deletion.gracePeriod {
             let left = old["metadata"]?["deletionGracePeriodSeconds"]?.integer ?? 0
             if !isMarked {
-                mark(&document, grace: gracePeriod(of: Pod(old), options))
+                mark(&document, grace: gracePeriod(old, options.gracePeriod))
             } else if left > 0 {
                 // An end that is under way may only come sooner.
                 guard let asked = options.gracePeriod, asked < left else { return .nothing }
@@ -133,28 +130,20 @@ extension Evaluation {
             let isOver = document["metadata"]?["deletionGracePeriodSeconds"]?.integer ?? 0 == 0
             return isOver && finalizers.isEmpty ? .remove(document) : .mark(document)
         }
-        let holds = !finalizers.isEmpty || isHeldBySpec(old, target)
+        let holds = !finalizers.isEmpty || deletion.isHeld(old)
         guard holds else { return .remove(old) }
         if isMarked { return isFinalizersChanged ? .mark(document) : .nothing }
-        mark(&document, grace: target.resource == .namespaces ? nil : 0)
-        if target.resource == .namespaces { document[path: ["status", "phase"]] = "Terminating" }
+        mark(&document, grace: 0)
+        deletion.prepareForWaiting(&document)
         return .mark(document)
-    }
-
-    /// Namespaces have a second list of finalizers, in their spec.
-    private func isHeldBySpec(_ document: JSON, _ target: ResourceTarget) -> Bool {
-        target.resource == .namespaces
-            && !(document["spec"]?["finalizers"].strings.isEmpty ?? true)
     }
 
     /// Whether nothing holds a document back any more that waits for deletion.
     func isReadyToGo(_ document: JSON, _ definition: ResourceDefinition) -> Bool {
         guard document["metadata"]?["deletionTimestamp"]?.string != nil,
-            document["metadata"]?["finalizers"].strings.isEmpty ?? true
+            document["metadata"]?["finalizers"].strings.isEmpty ?? true,
+            !definition.strategy.deletion.isHeld(document)
         else { return false }
-        if definition.resource == .namespaces {
-            return document["spec"]?["finalizers"].strings.isEmpty ?? true
-        }
         return document["metadata"]?["deletionGracePeriodSeconds"]?.integer ?? 0 == 0
     }
 
@@ -163,8 +152,8 @@ extension Evaluation {
     ) -> [String] {
         let present = ObjectMeta(old["metadata"] ?? [:]).finalizers
         var kept = present.filter { $0 != "orphan" && $0 != "foregroundDeletion" }
-        // Nobody looks for what an Event owns.
-        if target.definition.storage == .events { return kept }
+        let deletion = target.definition.strategy.deletion
+        guard deletion.hasDependents else { return kept }
         let keepsForeground = options.propagation == nil && present.contains("foregroundDeletion")
         let keepsOrphan =
             options.propagation == nil
@@ -174,27 +163,19 @@ extension Evaluation {
         if options.propagation == .foreground || (keepsForeground && !keepsOrphan) {
             kept.append("foregroundDeletion")
         }
-        // What a definition has brought goes before it does.
-        if target.resource == .customResourceDefinitions,
-            old["metadata"]?["deletionTimestamp"] == nil,
-            !kept.contains(CustomResource.cleanupFinalizer)
+        if let own = deletion.finalizer, old["metadata"]?["deletionTimestamp"] == nil,
+            !kept.contains(own)
         {
-            kept.append(CustomResource.cleanupFinalizer)
+            kept.append(own)
         }
         // The order in which they stand does not count as a change.
         return Set(kept) == Set(present) ? present : kept
     }
 
-    /// Seconds that a Pod has to end. One that runs nowhere needs none.
-    private func gracePeriod(of pod: Pod, _ options: DeleteOptions) -> Int64 {
-        if pod.nodeName == nil || pod.isFinished { return 0 }
-        return min(options.gracePeriod ?? pod.terminationGracePeriodSeconds, 1 << 31)
-    }
-
-    private func mark(_ document: inout JSON, grace: Int64?) {
-        let time = wall + .seconds(grace ?? 0)
+    private func mark(_ document: inout JSON, grace: Int64) {
+        let time = wall + .seconds(grace)
         document[path: ["metadata", "deletionTimestamp"]] = .string(time.rfc3339)
-        document[path: ["metadata", "deletionGracePeriodSeconds"]] = grace.map(JSON.integer)
+        document[path: ["metadata", "deletionGracePeriodSeconds"]] = .integer(grace)
         if let generation = document["metadata"]?["generation"]?.integer, generation > 0 {
             document[path: ["metadata", "generation"]] = .integer(generation &+ 1)
         }
@@ -207,13 +188,11 @@ extension Evaluation {
         document[path: ["metadata", "deletionGracePeriodSeconds"]] = .integer(grace)
     }
 
-    /// Namespaces that the cluster itself needs stay.
     private func checkMayGo(_ target: ResourceTarget) throws(StatusError) {
-        guard target.resource == .namespaces, let name = target.name,
-            ["default", "kube-system", "kube-public"].contains(name)
+        guard let name = target.name, target.definition.strategy.deletion.immortal.contains(name)
         else { return }
         throw StatusError.forbidden(
-            target.resource, name, "this namespace may not be deleted")
+            target.resource, name, "this \(target.definition.singularName) may not be deleted")
     }
 
     static func success(_ document: JSON, _ target: ResourceTarget) -> JSON {
@@ -226,17 +205,4 @@ extension Evaluation {
             "details": details,
         ]
     }
-}
-
-extension ResourceDefinition {
-    /// Whether a deletion answers with the object rather than with a Status.
-    var returnsDeletedObject: Bool {
-        Self.returned.contains(resource)
-            || resource.group == "storage.k8s.io" && resource.plural != "csistoragecapacities"
-    }
-
-    private static let returned: [Resource] = [
-        .pods, .services, .serviceAccounts, .persistentVolumes, .persistentVolumeClaims,
-        .podTemplates, .resourceQuotas,
-    ]
 }

@@ -10,6 +10,7 @@ extension Evaluation {
     mutating func deleteCollection(
         _ target: ResourceTarget, _ query: QueryParameters, _ options: DeleteOptions
     ) throws(StatusError) -> Planned {
+        // Evaluated on the daemon's loop, which must not wait for an index that is being made.
         let filter = try ObjectFilter(target, query, limits: configuration.limits)
         let limit = try ReadOptions.list(query).limit
         var writes = Writes()
@@ -53,6 +54,11 @@ extension Evaluation {
             writes.preconditions += commit.preconditions
             writes.operations += commit.operations
             items.append(document.servedJSON)
+        }
+        if !target.definition.itemsNameType {
+            for index in items.indices {
+                for name in ["apiVersion", "kind"] { items[index][name] = nil }
+            }
         }
         let list: JSON = [
             "kind": .string(target.definition.listKind),

@@ -19,7 +19,7 @@ struct DeleteOptions: Sendable, Equatable {
 
     /// Whether dependents stay when nothing is said about them.
     func leavesDependents(_ definition: ResourceDefinition) -> Bool {
-        isOfClient && definition.strategy.orphansDependents
+        isOfClient && definition.strategy.deletion.orphansDependents
     }
 
     init(

@@ -18,12 +18,16 @@ struct Evaluation: Sendable {
     var options = WriteOptions(manager: "")
     var format = ResponseFormat.json
     var contacts = MachineContacts()
+    var indexes: SelectorIndexes?
     /// The admission policies in force.
-    var admissionPolicies = AdmissionPolicyIndex()
+    var admissionPolicies = AdmissionPolicyIndex.empty
     /// Nil while no webhook judges writes.
     var webhooks: WebhookIndex?
     /// Whom it asks; nil while there is nobody who could be.
     var inquiry: WebhookInquiry?
+    /// What decoding has found in the body. It may explain a refusal: a field with a typo in its
+    /// name is unknown, and missing.
+    var decodingWarnings: [String] = []
     /// What admission tells the client besides the answer.
     var admissionWarnings: [String] = []
     /// What admission notes for the audit log.

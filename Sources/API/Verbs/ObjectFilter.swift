@@ -12,13 +12,19 @@ struct ObjectFilter: Sendable {
     var name: String?
     var labels: LabelExpression
     var fields: FieldExpression
+    /// Nil for a filter that looks at each document.
+    let indexes: SelectorIndexes?
+    let indexedObjectsMin: Int
     private let needsDocument: Bool
     /// For a text that every document which matches has somewhere.
     private let mention: ByteSearch?
 
     init(
-        _ target: ResourceTarget, _ query: QueryParameters, limits: APILimits
+        _ target: ResourceTarget, _ query: QueryParameters, limits: APILimits,
+        indexes: SelectorIndexes? = nil
     ) throws(StatusError) {
+        self.indexes = indexes
+        indexedObjectsMin = limits.scanObjectsMin
         definition = target.definition
         namespace = target.namespace
         name = target.name
@@ -84,26 +90,23 @@ struct ObjectFilter: Sendable {
     func matches(_ key: Key, _ document: Document) -> Bool {
         guard mayMatch(key) else { return false }
         if mention?.isFound(in: document.bytes) == false { return false }
-        if !labels.isEmpty, !matchesLabels(document) { return false }
+        if !labels.isEmpty {
+            let found = definition.labels(of: document)
+            guard labels.matches({ found[$0]?.string }) else { return false }
+        }
         guard !fields.isEmpty else { return true }
         let json: JSON = needsDocument ? document.json : .null
-        return fields.requirements.allSatisfy { requirement in
-            let value: String
-            switch requirement.field {
-            case "metadata.name": value = key.name
-            case "metadata.namespace": value = key.namespace
-            default:
-                value = definition.selectableValue(requirement.field, of: json) ?? ""
-            }
-            return (value == requirement.value) == requirement.isEqual
+        return fields.requirements.allSatisfy {
+            (definition.selectableValue($0.field, key, json) == $0.value) == $0.isEqual
         }
     }
+}
 
-    private func matchesLabels(_ document: Document) -> Bool {
-        guard let text = definition.renderer.labels(of: document),
-            let found = try? JSON(parsing: text, limits: .trusted)
-        else { return labels.matches { _ in nil } }
-        return labels.matches { found[$0]?.string }
+extension Evaluation {
+    func filter(
+        _ target: ResourceTarget, _ query: QueryParameters
+    ) throws(StatusError) -> ObjectFilter {
+        try ObjectFilter(target, query, limits: configuration.limits, indexes: indexes)
     }
 }
 
@@ -125,6 +128,22 @@ extension Document {
 }
 
 extension ResourceDefinition {
+    /// Read without the rest of the document.
+    func labels(of document: Document) -> JSON {
+        renderer.labels(of: document).flatMap { try? JSON(parsing: $0, limits: .trusted) } ?? [:]
+    }
+
+    /// What a stored document holds in a field that selectors may name.
+    func selectableValue(
+        _ field: String, _ key: Key, _ document: @autoclosure () -> JSON
+    ) -> String {
+        switch field {
+        case "metadata.name": key.name
+        case "metadata.namespace": key.namespace
+        default: selectableValue(field, of: document()) ?? ""
+        }
+    }
+
     func key(namespace: String, name: String) -> Key {
         Key(
             group: storage.group, resource: storage.plural,

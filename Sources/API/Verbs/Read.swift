@@ -21,7 +21,7 @@ extension Evaluation {
 
     private mutating func get(_ target: ResourceTarget) throws(StatusError) -> APIResponse {
         var document = try existing(target)
-        if target.resource == .leases, let name = target.name {
+        if target.definition.strategy.isRenewedOnRead, let name = target.name {
             document = contacts.renewed(
                 document, key: target.definition.key(namespace: target.namespace, name: name))
         }
@@ -45,11 +45,12 @@ extension Evaluation {
     private mutating func list(
         _ target: ResourceTarget, _ query: QueryParameters
     ) throws(StatusError) -> APIResponse {
-        let filter = try ObjectFilter(target, query, limits: configuration.limits)
+        let filter = try filter(target, query)
         let options = try ReadOptions.list(query)
         try options.checkAge(at: wall, configuration.limits)
         try options.check(snapshot)
-        var page = Page(filter, options, contacts: target.resource == .leases ? contacts : nil)
+        let isRenewed = target.definition.strategy.isRenewedOnRead
+        var page = Page(filter, options, contacts: isRenewed ? contacts : nil)
         page.converted = try converted(filter, after: page.start, limit: options.limit ?? .max)
         page.fill(from: snapshot)
         let metadata = page.metadata(snapshot.revision, begun: options.token?.begun ?? wall)
@@ -118,7 +119,7 @@ private struct Page {
         let limit = options.limit ?? .max
         var last: Key?
         var hasMore = false
-        snapshot.forEach(in: filter.range, after: start) { key, document in
+        filter.forEachCandidate(in: snapshot, after: start) { key, document in
             let document = served(document, key)
             guard filter.matches(key, document) else { return true }
             guard documents.count < limit else {
@@ -157,18 +158,17 @@ private struct Page {
 
     /// The list as the stored texts one after the other.
     func concatenated(_ metadata: JSON) -> [UInt8] {
-        let resource = filter.definition.resource
+        let definition = filter.definition
         var bytes: [UInt8] = []
         bytes.reserveCapacity(size + 256)
-        bytes.append(
-            contentsOf: "{\"kind\":\"\(filter.definition.listKind)\",\"apiVersion\":\"".utf8)
-        bytes.append(contentsOf: resource.apiVersion.utf8)
+        bytes.append(contentsOf: "{\"kind\":\"\(definition.listKind)\",\"apiVersion\":\"".utf8)
+        bytes.append(contentsOf: definition.resource.apiVersion.utf8)
         bytes.append(contentsOf: "\",\"metadata\":".utf8)
         metadata.write(into: &bytes)
         bytes.append(contentsOf: ",\"items\":[".utf8)
         for (index, document) in documents.enumerated() {
             if index > 0 { bytes.append(UInt8(ascii: ",")) }
-            filter.definition.renderer.append(document, to: &bytes)
+            definition.renderer.append(document, namesType: definition.itemsNameType, to: &bytes)
         }
         bytes.append(contentsOf: "]}\n".utf8)
         return bytes

@@ -68,6 +68,7 @@ struct ReadOptions: Sendable, Equatable {
         }
         if !faults.isEmpty { throw invalid(faults) }
 
+        _ = try query.integer("timeoutSeconds")
         let limit = try query.integer("limit")
         let bound = limit.flatMap { $0 > 0 ? Int(clamping: $0) : nil }
         var version = try atLeast(text)

@@ -24,6 +24,7 @@ extension Evaluation {
                 "the name of the object (\(name)) does not match the name on the URL "
                     + "(\(target.name ?? ""))")
         }
+        try placeInNamespace(&document, target)
         guard let current = try current(target) else {
             if target.definition.strategy.allowsCreateOnUpdate, target.subresource == nil {
                 // Who names an object that is gone does not mean a new one.
@@ -48,23 +49,24 @@ extension Evaluation {
     ) throws(StatusError) -> Planned {
         var document = document
         let definition = target.definition
+        decodingWarnings = warnings
         try placeInNamespace(&document, target)
         try checkVersion(of: document, current, target)
         try checkUID(of: document, old, target)
         keepSystemMetadata(&document, old, target)
         definition.applyDefaults(&document)
-        if target.resource == .pods, target.subresource == nil {
-            completePod(&document, from: old)
+        var writes = Writes(basedOn: definition)
+        if target.subresource == nil {
+            try admit(\.beforeUpdate, &document, replacing: old, target, &writes)
         }
         try restrictNode(document, replacing: old, target)
         let isOwned = try askMutators(
             &document, replacing: old, since: current.modRevision, target, isApplied: isApplied)
-        var writes = Writes(basedOn: definition)
         if target.subresource?.name == "finalize" {
             document = finalized(document, old)
         } else {
             definition.prepareForUpdate(&document, from: old, subresource: target.subresource?.name)
-            try admitUpdate(&document, from: old, target, &writes)
+            try admit(\.onUpdate, &document, replacing: old, target, &writes)
         }
         document = definition.canonical(document)
         var errors = definition.validateUpdate(
@@ -75,9 +77,9 @@ extension Evaluation {
         }
         guard errors.isEmpty else { throw definition.invalid(document, errors) }
         let warnings = self.warnings(warnings, of: document, replacing: old, target)
-        try checkAdmission(document, replacing: old, target, &writes)
+        try checkAdmission(&document, replacing: old, target, &writes)
         try askValidators(document, replacing: old, since: current.modRevision, target)
-        if !isOwned, definition.tracksManagers {
+        if !isOwned, tracksManagers(of: target) {
             document = ownership(target).update(old: old, new: document)
         }
         document = definition.stored(document)
@@ -195,6 +197,10 @@ extension Evaluation {
         return result
     }
 
+    func tracksManagers(of target: ResourceTarget) -> Bool {
+        options.isOfClient || !target.definition.strategy.isFleeting
+    }
+
     /// The bookkeeping of who set which field.
     func ownership(_ target: ResourceTarget) -> ServerSideApply {
         let subresource = target.subresource?.name ?? ""
@@ -205,7 +211,7 @@ extension Evaluation {
         return ServerSideApply(
             schema: target.definition.documentSchema.merge, manager: options.manager,
             apiVersion: target.resource.apiVersion, subresource: subresource, time: now,
-            allIgnored: ignored)
+            allIgnored: ignored, blank: target.definition.blank)
     }
 
     // What writes through an endpoint do not own: a status is written apart.

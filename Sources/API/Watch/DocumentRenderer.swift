@@ -15,19 +15,23 @@ struct DocumentRenderer: Sendable {
     /// Whether a document is kept in the version and kind that are served.
     func isOwn(_ document: Document) -> Bool { document.bytes.starts(with: prefix) }
 
+    private static let barePrefix = Array("{\"metadata\":{".utf8)
     private static let versionName = Array("\"resourceVersion\":\"".utf8)
 
     /// Appends the document with its version. Stored text of another shape, which only an older
     /// podmesh could have written, is appended as it is.
+    ///
+    /// - Parameter namesType: whether `apiVersion` and `kind` are written.
     func append(
-        _ document: Document, version: Revision? = nil, to output: inout [UInt8]
+        _ document: Document, version: Revision? = nil, namesType: Bool = true,
+        to output: inout [UInt8]
     ) {
         let bytes = document.bytes
         guard bytes.count > prefix.count, bytes.starts(with: prefix) else {
             output.append(contentsOf: bytes)
             return
         }
-        output.append(contentsOf: prefix)
+        output.append(contentsOf: namesType ? prefix : Self.barePrefix)
         output.append(contentsOf: Self.versionName)
         output.append(contentsOf: (version ?? document.modRevision).description.utf8)
         output.append(UInt8(ascii: "\""))

@@ -64,7 +64,7 @@ package struct WatchStream: Sendable {
                 append("ADDED", document, version: nil, to: &output)
             }
         } else {
-            snapshot.forEach(in: range) { key, document in
+            filter.forEachCandidate(in: snapshot) { key, document in
                 let document = filter.definition.served(document)
                 if filter.matches(key, document) {
                     append("ADDED", document, version: nil, to: &output)
@@ -220,7 +220,7 @@ extension Evaluation {
         guard target.definition.verbs.contains("watch") else {
             throw StatusError.methodNotAllowed
         }
-        let filter = try ObjectFilter(target, query, limits: configuration.limits)
+        let filter = try filter(target, query)
         let options = try WatchOptions(query, configuration)
         try ReadOptions(version: options.version).check(snapshot)
         var start = snapshot.revision

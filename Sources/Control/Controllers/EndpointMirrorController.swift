@@ -97,7 +97,7 @@ package enum EndpointMirrorController: Controller {
             annotations[name] = .string(value)
         }
         if annotations != .object([:]) { metadata["annotations"] = annotations }
-        let subsets = (endpoints.json["subsets"]?.array ?? []).prefix(subsetsMax)
+        let subsets = joined(endpoints.json["subsets"]?.array ?? []).prefix(subsetsMax)
         return subsets.flatMap { subset -> [JSON] in
             let ready = (subset["addresses"]?.array ?? []).map { endpoint($0, isReady: true) }
             let others = (subset["notReadyAddresses"]?.array ?? []).map {
@@ -113,6 +113,33 @@ package enum EndpointMirrorController: Controller {
                     "endpoints": .array(Array(members)), "ports": .array(ports(of: subset)),
                 ]
             }
+        }
+    }
+
+    /// Subsets that differ in their ports alone become one, in the place of the first
+    /// (`RepackSubsets`).
+    private static func joined(_ subsets: [JSON]) -> [JSON] {
+        var joined: [(addresses: JSON, ports: [JSON])] = []
+        var places: [[UInt8]: Int] = [:]
+        var seen: Set<[UInt8]> = []
+        for subset in subsets {
+            var addresses = subset
+            addresses["ports"] = nil
+            let text = addresses.bytes
+            let place = places[text] ?? joined.count
+            if place == joined.count {
+                places[text] = place
+                joined.append((addresses, []))
+            }
+            let ports = subset["ports"]?.array ?? []
+            for port in ports where seen.insert(String(place).utf8 + port.bytes).inserted {
+                joined[place].ports.append(port)
+            }
+        }
+        return joined.map { addresses, ports in
+            var subset = addresses
+            subset["ports"] = .array(ports)
+            return subset
         }
     }
 

@@ -64,7 +64,14 @@ struct Watcher: Client {
             violation = "a list has no resourceVersion"
             return
         }
-        violation = changes.difference(of: list["items"]?.array ?? [], at: revision)
+        // The list tells the type of its items.
+        let items = (list["items"]?.array ?? []).map { item in
+            var item = item
+            item["apiVersion"] = list["apiVersion"]
+            item["kind"] = list["kind"]?.string.map { .string(String($0.dropLast("List".count))) }
+            return item
+        }
+        violation = changes.difference(of: items, at: revision)
         checker = WatchChecker(revision: revision, changes)
     }
 }

@@ -14,6 +14,7 @@ import Testing
         }
         var document = try definition.decode(manifest, .strict).document
         definition.applyDefaults(&document)
+        definition.prepareForCreate(&document)
         return document
     }
 

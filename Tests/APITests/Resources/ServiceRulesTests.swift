@@ -14,6 +14,7 @@ import Testing
             ], .strict
         ).document
         definition.applyDefaults(&document)
+        definition.prepareForCreate(&document)
         return document
     }
 

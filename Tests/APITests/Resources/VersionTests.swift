@@ -45,7 +45,7 @@ struct VersionTests {
         #expect(current["spec"]?["behavior"]?["scaleUp"]?["selectPolicy"] == nil)
         let list = try harness.expect(.get, v1, code: 200)
         #expect(list["kind"]?.string == "HorizontalPodAutoscalerList")
-        #expect(list["items"]?[0]?["apiVersion"]?.string == "autoscaling/v1")
+        #expect(list["apiVersion"]?.string == "autoscaling/v1")
         #expect(
             list["items"]?[0]?["metadata"]?["resourceVersion"]
                 == current["metadata"]?["resourceVersion"])

@@ -135,7 +135,7 @@ import Testing
             #"["x","services/n/s"]"#),
         Row(
             .csiStorageCapacities, #"{"storageClassName":"fast","capacity":"1Gi"}"#,
-            #"["x","fast","1Gi"]"#),
+            #"["x","2026-11-21T06:00:00Z"]"#),
         Row(
             .priorityLevelConfigurations,
             #"{"spec":{"type":"Exempt","exempt":{"nominalConcurrencyShares":0}}}"#,

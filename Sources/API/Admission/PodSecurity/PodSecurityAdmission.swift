@@ -2,6 +2,24 @@ import JSON
 import Objects
 import Store
 
+extension AdmissionPlugin {
+    /// A changed Pod is judged again only when that can come to something else.
+    static let podSecurity = AdmissionPlugin(
+        resources: Array(Evaluation.templatePaths.keys),
+        validate: { write, evaluation throws(StatusError) in
+            if write.target.resource == .pods, let old = write.old,
+                !Evaluation.isSignificantForSecurity(write.document, old)
+            { return }
+            try evaluation.checkPodSecurity(write.document, write.target)
+        })
+
+    static let securityLabels = AdmissionPlugin(
+        resources: [.namespaces],
+        validate: { write, evaluation throws(StatusError) in
+            try evaluation.checkSecurityLabels(write.document, replacing: write.old, write.target)
+        })
+}
+
 /// PodSecurity: what Pods of a namespace may be like, by the labels of the namespace
 /// (`k8s.io/pod-security-admission`).
 extension Evaluation {
@@ -10,10 +28,11 @@ extension Evaluation {
     mutating func checkPodSecurity(
         _ document: JSON, _ target: ResourceTarget
     ) throws(StatusError) {
-        guard let template = Self.podTemplate(of: document, target.resource) else { return }
         let namespace = stored(.namespaces, name: target.namespace)
         // Most namespaces say nothing about it, and need not be parsed.
-        guard let namespace, namespace.mentions(PodSecurityPolicy.prefix) else { return }
+        guard let namespace, namespace.mentions(PodSecurityPolicy.prefix),
+            let template = Self.templatePaths[target.resource].flatMap({ document[path: $0] })
+        else { return }
         let policy = PodSecurityPolicy(labels: namespace.json["metadata"]?["labels"])
         func faults(_ level: PodSecurityLevel) -> [PodSecurityFault] {
             PodSecurityCheck.faults(
@@ -48,7 +67,7 @@ extension Evaluation {
             AuditAnnotation(name: PodSecurityPolicy.prefix + name, value: value))
     }
 
-    /// A changed Pod is judged again only when its images, or its ephemeral containers, changed.
+    /// Whether the images of a Pod, or its ephemeral containers, changed.
     static func isSignificantForSecurity(_ document: JSON, _ old: JSON) -> Bool {
         func images(_ document: JSON) -> [String] {
             PodRules.containerLists.flatMap { list in
@@ -58,22 +77,14 @@ extension Evaluation {
         return images(document) != images(old)
     }
 
-    /// The Pod, or what a workload makes Pods of.
-    private static func podTemplate(of document: JSON, _ resource: Resource) -> JSON? {
-        switch resource {
-        case .pods:
-            document
-        case .podTemplates:
-            document["template"]
-        case .deployments, .replicaSets, .statefulSets, .daemonSets, .jobs,
-            .replicationControllers:
-            document["spec"]?["template"]
-        case .cronJobs:
-            document["spec"]?["jobTemplate"]?["spec"]?["template"]
-        default:
-            nil
-        }
-    }
+    /// Where each resource has a Pod, or what it makes Pods of.
+    fileprivate static let templatePaths: [Resource: [String]] = [
+        .pods: [], .podTemplates: ["template"], .deployments: ["spec", "template"],
+        .replicaSets: ["spec", "template"], .statefulSets: ["spec", "template"],
+        .daemonSets: ["spec", "template"], .jobs: ["spec", "template"],
+        .replicationControllers: ["spec", "template"],
+        .cronJobs: ["spec", "jobTemplate", "spec", "template"],
+    ]
 
     /// A namespace's labels must mean something; those that forbid more than before bring warnings
     /// about the Pods that are there.

@@ -42,3 +42,8 @@ struct AdmissionPolicyIndex: Sendable {
         }
     }
 }
+
+extension AdmissionPolicyIndex {
+    /// Made once, as every evaluation begins with it.
+    static let empty = AdmissionPolicyIndex()
+}

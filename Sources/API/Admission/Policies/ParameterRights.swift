@@ -1,6 +1,17 @@
 import JSON
 import Objects
 
+extension AdmissionPlugin {
+    static let parameterRights = AdmissionPlugin(
+        resources: [
+            .mutatingAdmissionPolicies, .mutatingAdmissionPolicyBindings,
+            .validatingAdmissionPolicies, .validatingAdmissionPolicyBindings,
+        ],
+        validate: { write, evaluation throws(StatusError) in
+            try evaluation.checkParameterRights(write.document, replacing: write.old, write.target)
+        })
+}
+
 /// Who makes a policy learns from its answers what its parameters say, so he must be allowed to
 /// read them (`pkg/registry/admissionregistration/validatingadmissionpolicy/authz.go`).
 extension Evaluation {

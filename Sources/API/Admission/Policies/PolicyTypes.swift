@@ -2,6 +2,12 @@ package import Expressions
 import JSON
 import Objects
 
+extension AdmissionPlugin {
+    static let policyTypes = AdmissionPlugin(
+        resources: [.validatingAdmissionPolicies], onCreate: { $1.checkTypes(in: &$0.document) },
+        onUpdate: { if $0.changes("spec") { $1.checkTypes(in: &$0.document) } })
+}
+
 /// Checks the expressions of a policy against the types that they are about, as far as the rules
 /// name these (`policy/validating/typechecking.go`). What it finds changes no verdict.
 enum PolicyTypes {

@@ -20,13 +20,13 @@ extension Evaluation {
             replacing: revision.flatMap { old?.withResourceVersion($0) }, in: registry)
         let (policies, concerned) = mutators(of: request)
         guard !concerned.isEmpty || !policies.isEmpty else { return isApplied }
-        if !isApplied, target.definition.tracksManagers {
+        if !isApplied, tracksManagers(of: target) {
             document = old.map { ownership(target).update(old: $0, new: document) }
                 ?? owned(document, target)
         }
-        if target.resource == .pods, old == nil {
+        if target.definition.strategy.isAdmittedBeforeWebhooks, old == nil {
             var unused = Writes()
-            try admitCreate(&document, target, &unused)
+            try admit(\.onCreate, &document, replacing: nil, target, &unused)
         }
         request.object = revision.map(document.withResourceVersion) ?? document
         try change(&request, by: policies, concerned)

@@ -57,10 +57,27 @@ enum DownwardRules {
     /// Judges the reference to a resource that the walk stands at.
     static func validate(resource reference: JSON, _ v: inout Validation) {
         let resource = reference.text("resource")
+        v.at("divisor") { validate(divisor: reference["divisor"], of: resource, &$0) }
         let isHugePages =
             resource.hasPrefix("limits.hugepages-") || resource.hasPrefix("requests.hugepages-")
         guard !resource.isEmpty, !isHugePages, !resources.contains(resource) else { return }
         v.at("resource") { $0.notSupported(.string(resource), resources) }
+    }
+
+    private static let byteUnits = [
+        "1", "1k", "1M", "1G", "1T", "1P", "1E", "1Ki", "1Mi", "1Gi", "1Ti", "1Pi", "1Ei",
+    ]
+
+    /// Zero stands for none.
+    private static func validate(divisor: JSON?, of resource: String, _ v: inout Validation) {
+        guard let text = divisor?.string, text != "0", resources.contains(resource) else { return }
+        let name = resource.drop { $0 != "." }.dropFirst()
+        guard !(name == "cpu" ? ["1m", "1"] : byteUnits).contains(text) else { return }
+        let units = name == "cpu" ? "1m and 1" : byteUnits.joined(separator: ", ")
+        let kind = name == "ephemeral-storage" ? "local ephemeral storage" : name
+        v.invalid(
+            .string(resource),
+            "only divisor's values \(units) are supported with the \(kind) resource")
     }
 
     /// Judges a file of a volume, at the volume's source.

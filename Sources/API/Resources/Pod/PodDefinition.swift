@@ -41,6 +41,8 @@ extension ResourceDefinition {
             SelectableField("status.nominatedNodeName"),
         ],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(returnsObject: true, gracePeriod: gracePeriod),
+            blank: ["spec.containers"], isAdmittedBeforeWebhooks: true,
             hasGeneration: true, judgesSpecAlone: true,
             defaults: { document in document.update("spec", PodDefaults.applyToPod) },
             prepareForCreate: { document in
@@ -48,10 +50,11 @@ extension ResourceDefinition {
                 var status: JSON = [
                     "phase": "Pending", "qosClass": .string(PodDefaults.qosClass(spec)),
                 ]
+                let now = document["metadata"]?["creationTimestamp"] ?? .null
                 if !spec.list("schedulingGates").isEmpty {
                     status["conditions"] = [
                         [
-                            "type": "PodScheduled", "status": "False",
+                            "type": "PodScheduled", "status": "False", "lastTransitionTime": now,
                             "reason": "SchedulingGated",
                             "message": "Scheduling is blocked due to non-empty scheduling gates",
                         ]
@@ -80,4 +83,21 @@ extension ResourceDefinition {
             // Pods are changed often, and seldom by people.
             warnings: { document, old in old == nil ? PodWarnings.texts(of: document) : [] },
             cells: PodTable.cells, rowConditions: PodTable.rowConditions))
+
+    /// A Pod that runs nowhere needs no time to end.
+    @Sendable private static func gracePeriod(of document: JSON, asked: Int64?) -> Int64 {
+        let pod = Pod(document)
+        if pod.nodeName == nil || pod.isFinished { return 0 }
+        return min(asked ?? pod.terminationGracePeriodSeconds, 1 << 31)
+    }
+}
+
+extension AdmissionPlugin {
+    /// What the plugins before it add may change the class that a Pod is in.
+    static let qualityOfService = AdmissionPlugin(
+        resources: [.pods],
+        onCreate: { write, _ in
+            let name = PodDefaults.qosClass(write.document["spec"] ?? [:])
+            write.document[path: ["status", "qosClass"]] = .string(name)
+        })
 }

@@ -13,6 +13,10 @@ enum PodRules {
         let volumes = validateVolumes(spec, isPod: isPod, &v)
         validateContainers(spec, isPod: isPod, volumes: volumes, &v)
         PodResourceRules.validate(spec, &v)
+        validateClaims(spec, &v)
+        if let overhead = spec["overhead"] {
+            v.at("overhead") { ResourceRules.validate(["limits": overhead], of: .container, &$0) }
+        }
         validateLabels(spec["nodeSelector"], "nodeSelector", &v)
         validateAffinity(spec["affinity"] ?? [:], &v)
         validateDNS(spec, &v)

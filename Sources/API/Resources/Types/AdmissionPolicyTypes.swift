@@ -7,7 +7,9 @@ extension AdmissionregistrationV1 {
         "Expressions that must be true of what is written. It judges nothing until it is bound."
     ) {
         MetaV1.header
-        Field("spec", validatingAdmissionPolicySpec, "The expressions, and the writes they judge.")
+        Field(
+            "spec", validatingAdmissionPolicySpec, "The expressions, and the writes they judge.",
+            default: [:])
         Field("status", validatingAdmissionPolicyStatus, "What was found about the expressions.")
     }
 
@@ -16,7 +18,9 @@ extension AdmissionregistrationV1 {
         "Puts a ValidatingAdmissionPolicy into force, with parameters if it has any."
     ) {
         MetaV1.header
-        Field("spec", validatingAdmissionPolicyBindingSpec, "Which policy, where, and how.")
+        Field(
+            "spec", validatingAdmissionPolicyBindingSpec, "Which policy, where, and how.",
+            default: [:])
     }
 
     private static let validatingAdmissionPolicySpec = ObjectSchema(

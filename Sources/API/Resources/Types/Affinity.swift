@@ -22,7 +22,7 @@ extension CoreV1 {
     static let preferredSchedulingTerm = ObjectSchema(
         .core, "PreferredSchedulingTerm", "A rule that should hold."
     ) {
-        Field("preference", nodeSelectorTerm, "The rule.", required: true)
+        Field("preference", nodeSelectorTerm, "The rule.", required: true, default: [:])
         Field("weight", .int32, "How much it counts.", required: true, default: 0)
     }
 
@@ -119,9 +119,8 @@ extension CoreV1 {
             "nodeTaintsPolicy", .choice(["Honor", "Ignore"]),
             "Whether Nodes that the Pod does not tolerate are counted.")
         Field(
-            "topologyKey", .string(.qualifiedName),
-            "Nodes with one value of this label count as one place.", required: true,
-            missing: "can not be empty")
+            "topologyKey", .string, "Nodes with one value of this label count as one place.",
+            required: true, missing: "can not be empty")
         Field(
             "whenUnsatisfiable", .choice(["DoNotSchedule", "ScheduleAnyway"]),
             "Whether the Pod waits when the rule cannot hold.", required: true)

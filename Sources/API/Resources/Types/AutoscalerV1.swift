@@ -27,8 +27,8 @@ extension AutoscalingV1 {
         isAtomic: true
     ) {
         Field("apiVersion", .string, "Group and version of the object.")
-        Field("kind", .string, "Kind of the object.", required: true)
-        Field("name", .string, "Name of the object.", required: true)
+        Field("kind", .string(.pathSegment), "Kind of the object.", required: true)
+        Field("name", .string(.pathSegment), "Name of the object.", required: true)
     }
 
     static let horizontalPodAutoscalerStatus = ObjectSchema(

@@ -7,7 +7,7 @@ extension PolicyV1 {
         "Says how many Pods must stay when others want to evict them."
     ) {
         MetaV1.header
-        Field("spec", podDisruptionBudgetSpec, "Which Pods, and how many must stay.")
+        Field("spec", podDisruptionBudgetSpec, "Which Pods, and how many must stay.", default: [:])
         Field("status", podDisruptionBudgetStatus, "How many may go now.")
     }
 

@@ -45,13 +45,13 @@ extension DiscoveryV1 {
     static let forNode = ObjectSchema(
         .discovery, "ForNode", "A Node whose clients should use an endpoint."
     ) {
-        Field("name", .string, "Name of the Node.", required: true)
+        Field("name", .string(.dnsSubdomain), "Name of the Node.", required: true)
     }
 
     static let forZone = ObjectSchema(
         .discovery, "ForZone", "A zone whose clients should use an endpoint."
     ) {
-        Field("name", .string, "Name of the zone.", required: true)
+        Field("name", .string(.labelValue), "Name of the zone.", required: true, mayBeEmpty: true)
     }
 
     static let endpointPort = ObjectSchema(

@@ -1,10 +1,12 @@
+import JSON
+
 /// Leases: who leads, and who is alive.
 extension CoordinationV1 {
     static let lease = ObjectSchema(
         .coordination, "Lease", "Says who holds something, and since when."
     ) {
         MetaV1.header
-        Field("spec", leaseSpec, "Who holds it, and since when.")
+        Field("spec", leaseSpec, "Who holds it, and since when.", default: [:])
     }
 
     static let leaseSpec = ObjectSchema(

@@ -7,7 +7,9 @@ extension AdmissionregistrationV1 {
         "Expressions that change what is written. It changes nothing until it is bound."
     ) {
         MetaV1.header
-        Field("spec", mutatingAdmissionPolicySpec, "The expressions, and the writes they change.")
+        Field(
+            "spec", mutatingAdmissionPolicySpec, "The expressions, and the writes they change.",
+            default: [:])
     }
 
     static let mutatingAdmissionPolicyBinding = ObjectSchema(
@@ -15,7 +17,7 @@ extension AdmissionregistrationV1 {
         "Puts a MutatingAdmissionPolicy into force, with parameters if it has any."
     ) {
         MetaV1.header
-        Field("spec", mutatingAdmissionPolicyBindingSpec, "Which policy, and where.")
+        Field("spec", mutatingAdmissionPolicyBindingSpec, "Which policy, and where.", default: [:])
     }
 
     private static let mutatingAdmissionPolicySpec = ObjectSchema(

@@ -6,7 +6,7 @@ extension NetworkingV1 {
         .networking, "NetworkPolicy", "Says who may talk to some Pods, and whom they may talk to."
     ) {
         MetaV1.header
-        Field("spec", networkPolicySpec, "Which Pods, and what is allowed.")
+        Field("spec", networkPolicySpec, "Which Pods, and what is allowed.", default: [:])
     }
 
     static let networkPolicySpec = ObjectSchema(

@@ -1,3 +1,5 @@
+import JSON
+
 /// Ingresses, and the addresses of Services.
 extension NetworkingV1 {
     static let ingress = ObjectSchema(
@@ -112,8 +114,8 @@ extension NetworkingV1 {
         .networking, "IngressClassParametersReference", "Names an object with settings."
     ) {
         Field("apiGroup", .string, "Group of the object.")
-        Field("kind", .string, "Kind of the object.", required: true)
-        Field("name", .string, "Name of the object.", required: true)
+        Field("kind", .string(.pathSegment), "Kind of the object.", required: true)
+        Field("name", .string(.pathSegment), "Name of the object.", required: true)
         Field("namespace", .string, "Namespace of the object.")
         Field("scope", .choice(["Cluster", "Namespace"]), "Whether the object has a namespace.")
     }
@@ -141,7 +143,7 @@ extension NetworkingV1 {
     static let ipAddress = ObjectSchema(.networking, "IPAddress", "An address that a Service has."
     ) {
         MetaV1.header
-        Field("spec", ipAddressSpec, "Who has the address.")
+        Field("spec", ipAddressSpec, "Who has the address.", default: [:])
     }
 
     static let ipAddressSpec = ObjectSchema(.networking, "IPAddressSpec", "Who has an address.") {
@@ -151,9 +153,9 @@ extension NetworkingV1 {
     static let parentReference = ObjectSchema(
         .networking, "ParentReference", "Names the object that has an address."
     ) {
-        Field("group", .string, "Group of the object.")
-        Field("name", .string, "Name of the object.", required: true)
-        Field("namespace", .string, "Namespace of the object.")
-        Field("resource", .string, "Resource of the object.", required: true)
+        Field("group", .string(.dnsSubdomain), "Group of the object.")
+        Field("name", .string(.pathSegment), "Name of the object.", required: true)
+        Field("namespace", .string(.pathSegment), "Namespace of the object.")
+        Field("resource", .string(.pathSegment), "Resource of the object.", required: true)
     }
 }

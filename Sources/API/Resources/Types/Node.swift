@@ -4,7 +4,7 @@ import JSON
 extension CoreV1 {
     static let node = ObjectSchema(.core, "Node", "A machine that runs Pods.") {
         MetaV1.header
-        Field("spec", nodeSpec, "How the Node is to be used.")
+        Field("spec", nodeSpec, "How the Node is to be used.", default: [:])
         Field("status", nodeStatus, "What the machine has and how it fares.")
     }
 

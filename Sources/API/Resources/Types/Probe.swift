@@ -57,7 +57,8 @@ extension CoreV1 {
 
     static let httpHeader = ObjectSchema(.core, "HTTPHeader", "A header of a request.") {
         Field("name", .string, "Name of the header.", required: true)
-        Field("value", .string, "Value of the header.")
+        Field(
+            "value", .string, "Value of the header.", required: true, mayBeEmpty: true, default: "")
     }
 
     static let tcpSocketAction = ObjectSchema(

@@ -1,10 +1,12 @@
+import JSON
+
 /// Limits of a namespace: ResourceQuotas and LimitRanges.
 extension CoreV1 {
     static let resourceQuota = ObjectSchema(
         .core, "ResourceQuota", "Bounds what a namespace may use altogether."
     ) {
         MetaV1.header
-        Field("spec", resourceQuotaSpec, "The bounds.")
+        Field("spec", resourceQuotaSpec, "The bounds.", default: [:])
         Field("status", resourceQuotaStatus, "The bounds in effect and what is used.")
     }
 

@@ -52,7 +52,7 @@ extension RBACV1 {
     static let roleRef = ObjectSchema(.rbac, "RoleRef", "Names a role.", isAtomic: true) {
         Field("apiGroup", .string, "Group of the role.")
         Field("kind", .string, "Role or ClusterRole.", required: true, mayBeEmpty: true)
-        Field("name", .string, "Name of the role.", required: true)
+        Field("name", .string(.pathSegment), "Name of the role.", required: true)
     }
 
     static let subject = ObjectSchema(

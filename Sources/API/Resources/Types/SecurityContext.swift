@@ -1,3 +1,5 @@
+import JSON
+
 /// Users, groups and other security settings of Pods and containers.
 extension CoreV1 {
     static let podSecurityContext = ObjectSchema(
@@ -93,6 +95,7 @@ extension CoreV1 {
 
     static let sysctl = ObjectSchema(.core, "Sysctl", "A kernel parameter.") {
         Field("name", .string, "Name of the parameter.", required: true)
-        Field("value", .string, "Value of the parameter.", required: true, mayBeEmpty: true)
+        Field("value", .string, "Value of the parameter.", required: true, mayBeEmpty: true,
+            default: "")
     }
 }

@@ -33,7 +33,7 @@ extension StorageV1 {
         .storage, "VolumeAttachmentSpec", "Which volume is attached to which Node."
     ) {
         Field("attacher", .string, "The driver.", required: true)
-        Field("nodeName", .string, "Name of the Node.", required: true)
+        Field("nodeName", .string(.dnsSubdomain), "Name of the Node.", required: true)
         Field("source", volumeAttachmentSource, "The volume.", required: true)
     }
 
@@ -41,7 +41,7 @@ extension StorageV1 {
         .storage, "VolumeAttachmentSource", "The volume that is attached."
     ) {
         Field("inlineVolumeSpec", CoreV1.persistentVolumeSpec, "The volume itself.")
-        Field("persistentVolumeName", .string, "Name of the PersistentVolume.")
+        Field("persistentVolumeName", .string(.dnsSubdomain), "Name of the PersistentVolume.")
     }
 
     static let volumeAttachmentStatus = ObjectSchema(
@@ -136,7 +136,7 @@ extension StorageV1 {
         MetaV1.header
         Field("maximumVolumeSize", .quantity, "The largest volume that fits.")
         Field("nodeTopology", MetaV1.labelSelector, "The Nodes of the place.")
-        Field("storageClassName", .string, "The class of storage.", required: true)
+        Field("storageClassName", .string(.dnsSubdomain), "The class of storage.", required: true)
     }
 
     static let volumeAttributesClass = ObjectSchema(

@@ -11,7 +11,7 @@ extension CoreV1 {
     static let topologySelectorLabelRequirement = ObjectSchema(
         .core, "TopologySelectorLabelRequirement", "A label that a place has."
     ) {
-        Field("key", .string, "Key of the label.", required: true)
+        Field("key", .string(.qualifiedName), "Key of the label.", required: true)
         Field("values", .strings, "The label must be one of these.", required: true)
     }
 }
