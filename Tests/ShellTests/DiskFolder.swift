@@ -59,8 +59,9 @@ final class FaultyDisk: Sendable {
         var calls = DiskCalls()
         calls.write = { descriptor, bytes in
             guard self.mayPass() else {
-                // A disk that runs full takes a part first, until it has no byte left.
-                let part = bytes.count / 2
+                // A disk that runs full takes a part first, until it has no byte left. Zeros that
+                // fill a block up do not count, or the part would be all that matters.
+                let part = (bytes.lastIndex { $0 != 0 }.map { $0 + 1 } ?? 0) / 2
                 guard part > 0, self.isFull else { return -1 }
                 return Glibc.write(descriptor, bytes.baseAddress, part)
             }

@@ -22,6 +22,7 @@ package final class File {
     let path: String
     let descriptor: Int32
     private let calls: DiskCalls
+    private var bypassesCache = false
 
     package init(
         opening path: String, _ flags: Int32, calls: DiskCalls = DiskCalls()
@@ -37,20 +38,44 @@ package final class File {
 
     /// Writes everything at the file's position.
     package func write(_ bytes: [UInt8]) throws(ShellError) {
-        var failure: ShellError?
-        bytes.withUnsafeBytes { buffer in
-            var rest = buffer[...]
-            while !rest.isEmpty {
-                let count = calls.write(descriptor, UnsafeRawBufferPointer(rebasing: rest))
-                if count > 0 {
-                    rest = rest.dropFirst(count)
-                } else if count == 0 || errno != EINTR {
-                    failure = .system("write \(path)", count == 0 ? ENOSPC : errno)
-                    return
-                }
+        let number = bytes.withUnsafeBytes(writeAll)
+        guard number == 0 else { throw .system("write \(path)", number) }
+    }
+
+    /// Writes whole blocks from aligned memory straight to the device. False where that cannot be
+    /// done; a part may have been written then.
+    func write(
+        bypassingCache blocks: UnsafeRawBufferPointer, at offset: Int
+    ) throws(ShellError) -> Bool {
+        guard setBypassesCache(true) else { return false }
+        try seek(to: offset)
+        switch writeAll(blocks) {
+        case 0: return true
+        case EINVAL: return false
+        case let number: throw .system("write \(path)", number)
+        }
+    }
+
+    /// False where the file system knows no `O_DIRECT`.
+    func setBypassesCache(_ isWanted: Bool) -> Bool {
+        guard isWanted != bypassesCache else { return true }
+        guard fcntl(descriptor, F_SETFL, isWanted ? __O_DIRECT : 0) == 0 else { return false }
+        bypassesCache = isWanted
+        return true
+    }
+
+    /// Returns 0 or an error number.
+    private func writeAll(_ bytes: UnsafeRawBufferPointer) -> Int32 {
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = calls.write(descriptor, UnsafeRawBufferPointer(rebasing: rest))
+            if count > 0 {
+                rest = rest.dropFirst(count)
+            } else if count == 0 || errno != EINTR {
+                return count == 0 ? ENOSPC : errno
             }
         }
-        if let failure { throw failure }
+        return 0
     }
 
     /// Reads from `offset` to the end, or `countMax` bytes.

@@ -138,7 +138,7 @@ extension WriteAheadLog {
         calls: DiskCalls
     ) throws(ShellError) -> File {
         let file = try File(
-            opening: "\(directory)/\(LogSegment.name(last.segment.number))", O_WRONLY,
+            opening: "\(directory)/\(LogSegment.name(last.segment.number))", O_RDWR,
             calls: calls)
         let allocated = max(last.segment.allocated, end.offset)
         if last.bytes.count > allocated { try file.truncate(to: allocated) }
@@ -150,7 +150,6 @@ extension WriteAheadLog {
         // A sync that failed may have left its frame in the page cache only, marked clean: it
         // reads well and is gone after a power cut. Written again, it is synced in earnest.
         try file.rewrite(Array(last.bytes[end.lastFrame..<end.offset]), at: end.lastFrame)
-        try file.seek(to: end.offset)
         try file.sync()
         try Folder.sync(directory, calls: calls)
         return file

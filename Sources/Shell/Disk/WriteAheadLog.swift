@@ -6,8 +6,7 @@ import Glibc
 /// Records are opaque and come back in order. `append` only gathers; `sync` writes all that waits
 /// as one frame and makes it durable with one `fdatasync`. The space of a segment is set aside when
 /// it is made (`posix_fallocate`), so a disk runs full there and not in the middle of a write, and
-/// a sync has no new length of the file to write. Zeros written ahead would save another part of a
-/// sync, at the price of writing everything twice.
+/// a sync has no new length of the file to write; ``FrameWriter`` saves another part of it.
 ///
 /// A small file, the ``LogMarker``, says which segment is the newest. Without it a log whose newest
 /// segment somebody removed, or all of it, would look like a shorter one.
@@ -33,13 +32,12 @@ package final class WriteAheadLog {
     private let calls: DiskCalls
     private var keys: StorageKeys
     private var segment: LogSegment
-    private var file: File
-    private var size: Int
+    private var writer: FrameWriter
     private var waiting: [[UInt8]] = []
     /// Why the log takes nothing any more.
     private(set) var failure: ShellError?
     /// Where the next frame of the newest segment goes.
-    package var endOffset: Int { size }
+    package var endOffset: Int { writer.end }
 
     init(
         directory: String, segmentBytesMax: Int, keys: StorageKeys, calls: DiskCalls,
@@ -50,8 +48,7 @@ package final class WriteAheadLog {
         self.segmentBytesMax = segmentBytesMax
         self.calls = calls
         self.segment = segment
-        self.file = file
-        self.size = size
+        writer = FrameWriter(file, end: size, allocated: segment.allocated)
     }
 
     /// Gathers records for the next ``sync()``. Each must be shorter than 1 GiB.
@@ -70,14 +67,11 @@ package final class WriteAheadLog {
         defer { waiting.removeAll(keepingCapacity: true) }
         try attempt { () throws(ShellError) in
             let isAllocated = segment.allocated > 0
-            if size >= (isAllocated ? segment.allocated : segmentBytesMax) {
+            if endOffset >= (isAllocated ? segment.allocated : segmentBytesMax) {
                 try begin(isBase: false, [])
             }
             for range in Self.frames(of: waiting) {
-                let frame = segment.frame(waiting[range], at: size)
-                try file.write(frame)
-                try file.syncData()
-                size += frame.count
+                try writer.append(segment.frame(waiting[range], at: endOffset))
             }
         }
     }
@@ -116,10 +110,11 @@ package final class WriteAheadLog {
     private func begin(isBase: Bool, _ records: [[UInt8]]) throws(ShellError) {
         let made = try Self.make(
             number: segment.number + 1, previousSalt: isBase ? 0 : segment.salt, isBase: isBase,
-            records, min(segmentBytesMax, max(Self.segmentBytesMin, size * 2)), keys,
+            records, min(segmentBytesMax, max(Self.segmentBytesMin, endOffset * 2)), keys,
             in: directory, calls: calls)
-        (segment, file, size) = (made.segment, made.file, made.size)
-        try LogMarker(number: segment.number, salt: segment.salt, offset: size)
+        segment = made.segment
+        writer = FrameWriter(made.file, end: made.size, allocated: segment.allocated)
+        try LogMarker(number: segment.number, salt: segment.salt, offset: endOffset)
             .write(in: directory, calls: calls)
     }
 
@@ -144,7 +139,7 @@ package final class WriteAheadLog {
         var random = SystemRandomNumberGenerator()
         let path = "\(directory)/\(LogSegment.name(number))"
         let file = try File(
-            opening: "\(path).tmp", O_WRONLY | O_CREAT | O_TRUNC, calls: calls)
+            opening: "\(path).tmp", O_RDWR | O_CREAT | O_TRUNC, calls: calls)
         let isAllocated = try file.allocate(segmentBytes)
         let segment = LogSegment(
             number: number, salt: random.next(), previousSalt: previousSalt,
