@@ -112,11 +112,9 @@ extension RaftCore {
                 startSnapshot(at: now, position: position, into: &out)
                 return
             }
-            let isFull =
-                peers[position].inFlight.count >= limits.appendsInFlightMax
-                || peers[position].inFlight.bytes >= limits.appendBytesInFlightMax
             let (entries, bytes) = log.entries(
-                from: previousIndex + 1, countMax: isFull ? 0 : limits.appendEntriesMax,
+                from: previousIndex + 1,
+                countMax: mustGather(position: position) ? 0 : limits.appendEntriesMax,
                 bytesMax: limits.appendBytesMax)
             guard !entries.isEmpty || mayBeEmpty else { return }
             mayBeEmpty = false
@@ -127,6 +125,17 @@ extension RaftCore {
             noteSent(append, bytes: bytes, at: now, position: position)
             if entries.isEmpty { return }
         }
+    }
+
+    /// Whether the member's entries wait for an answer of its: because its window is full, or
+    /// because they are few and others will join them (as in RFC 896).
+    private func mustGather(position: Int) -> Bool {
+        let (count, bytes) = (peers[position].inFlight.count, peers[position].inFlight.bytes)
+        if count >= limits.appendsInFlightMax || bytes >= limits.appendBytesInFlightMax {
+            return true
+        }
+        return count >= limits.smallAppendsInFlightMax && bytes < limits.appendBytesMax
+            && log.lastIndex + 1 < peers[position].next + UInt64(limits.appendEntriesMax)
     }
 
     private mutating func noteSent(

@@ -8,8 +8,11 @@ package struct RaftLimits: Equatable, Sendable {
     package var appendBytesMax = 256 * 1024
     /// Appends to one follower without an answer; then entries gather for the next append.
     package var appendsInFlightMax = 64
-    /// Bytes of entries in such appends; then entries gather, too. A single larger append still
-    /// travels, alone.
+    /// Appends to one follower without an answer after which entries gather while they are few.
+    /// Each append costs both sides a message and the follower a sync, however little it holds.
+    package var smallAppendsInFlightMax = 2
+    /// Bytes of entries in appends without an answer; then entries gather, too. A single larger
+    /// append still travels, alone.
     package var appendBytesInFlightMax = 8 * 1024 * 1024
     /// Bytes of one command; a larger proposal is rejected as `.tooLarge`.
     package var commandBytesMax = 4 * 1024 * 1024

@@ -191,6 +191,18 @@ import Testing
         #expect(append.entries.map(\.index) == [5, 6, 7])
     }
 
+    @Test("few entries wait behind two appends, but as many as fill one do not")
+    func smallAppends() {
+        var limits = RaftLimits()
+        limits.appendEntriesMax = 4
+        var subject = Subject(limits: limits)
+        subject.lead()
+        let counts = (0..<10 as Range<UInt64>).map {
+            sends(subject.give(.propose(Ticket($0), [1]))).count
+        }
+        #expect(counts == [1, 1, 0, 0, 0, 1, 0, 0, 0, 1])
+    }
+
     @Test("one append respects the limits of entries and bytes, but never stays empty")
     func batches() {
         var limits = RaftLimits()
