@@ -3,144 +3,166 @@ import Shell
 
 /// Requests through TLS to real daemons, from a process of its own.
 ///
-/// No Kubernetes API server can be had from Debian. So the bounds are multiples of what Kubernetes
-/// 1.36.2 with etcd 3.6 reached on a machine of 2 cores with the same requests, measured once.
+/// The bounds are multiples of what Kubernetes reaches. Where its programs are given, it answers
+/// the same requests in turns with podmesh; else they are multiples of what Kubernetes 1.36.2 with
+/// etcd 3.6 once reached on a machine of 2 cores.
 package struct APIBench: Sendable {
     private let isQuick: Bool
     private let directory: String
+    private let kubernetes: String?
 
-    package init(isQuick: Bool, directory: String) {
+    /// - Parameter kubernetes: the folder with its programs.
+    package init(isQuick: Bool, directory: String, kubernetes: String?) {
         self.isQuick = isQuick
         self.directory = directory
+        self.kubernetes = kubernetes
     }
 
-    /// One line of the report, before it is measured.
+    /// One load, before it is measured.
     private struct Line {
         var name: String
         var operation: LoadSettings.Operation
         var subject: LoadSettings.Subject
         var connections: Int
         var clientsOfEach = 1
-        /// At least so many a second.
-        var least = 0.0
-        /// The 99th percentile of Kubernetes in milliseconds, where it is known.
-        var slowest: Double?
+        /// At least so many times the rate of Kubernetes.
+        var factor = 0.0
+        /// What Kubernetes once reached: a rate, and its 99th percentile where that is known.
+        var recorded: (rate: Double, slowest: Double?) = (0, nil)
     }
 
+    /// Pods come last: a scheduler is busy with them for long afterwards.
     private static let lines = [
         Line(
             name: "GET of 1.7 KB, 32 connections", operation: .read, subject: .document,
-            connections: 32, least: 6 * 5_560, slowest: 19),
-        Line(
-            name: "POST of a Pod, 16 connections", operation: .write, subject: .pod,
-            connections: 16, least: 5 * 1_185),
-        Line(
-            name: "POST of a ConfigMap, 16 connections", operation: .write, subject: .configMap,
-            connections: 16, least: 5 * 2_206),
-        Line(
-            name: "POST of a ConfigMap, one connection", operation: .write, subject: .configMap,
-            connections: 1, least: 3 * 789),
+            connections: 32, factor: 6, recorded: (5_560, 19)),
         Line(
             name: "LIST of 500 Pods, 4 connections", operation: .read, subject: .podList,
-            connections: 4, least: 5 * 88),
+            connections: 4, factor: 5, recorded: (88, nil)),
+        Line(
+            name: "POST of a ConfigMap, one connection", operation: .write, subject: .configMap,
+            connections: 1, factor: 3, recorded: (789, nil)),
+        Line(
+            name: "POST of a ConfigMap, 16 connections", operation: .write, subject: .configMap,
+            connections: 16, factor: 5, recorded: (2_206, nil)),
+        Line(
+            name: "POST of a Pod, 16 connections", operation: .write, subject: .pod,
+            connections: 16, factor: 5, recorded: (1_185, nil)),
     ]
+
+    private static let selection = Line(
+        name: "LIST of 10 Pods by a label", operation: .read, subject: .selection, connections: 4)
 
     /// Measures and prints; false when a bound is missed.
     package func run(print: (String) -> Void) async throws -> Bool {
         FileLimit.raise()
-        var table = FigureTable()
-        let rates = try await withCluster(of: 1) { try measureRates($0, &table) }
-        try await withCluster(of: 1) { try measureCrowd($0, beside: rates, &table) }
-        try await withCluster(of: 1) { try measureWatchDelay($0, &table) }
+        var table = FigureTable(peer: "Kubernetes")
+        // What was measured is worth seeing, whatever fails later.
+        defer { print(table.text) }
+        let rates = try await withClusters(of: 1, hasPeer: true) { clusters in
+            try measureWatchDelay(clusters, &table)
+            return try measureRates(clusters, &table)
+        }
+        try await withClusters(of: 1, hasPeer: true) { try measureCrowd($0, &table) }
         for share in [250, 1] {
-            try await withCluster(of: 1) { try measureWatchMemory($0, share: share, &table) }
+            try await withClusters(of: 1) { try measureWatchMemory($0[0], share: share, &table) }
         }
-        try await withCluster(of: 3) { cluster in
-            try cluster.makeListed()
-            for (line, alone) in zip(Self.lines, rates) {
-                let rate = try load(line, cluster).result.rate
-                table.append(
-                    Figure(
-                        "three voters: \(line.name)", .perSecond, rate,
-                        bound: .atLeast(alone * 2 / 3)))
-            }
-        }
-        print(table.text)
+        try await withClusters(of: 3) { try measureVoters($0, beside: rates, &table) }
         return table.isEveryBoundMet
     }
 
-    private func withCluster<Result>(
-        of voters: Int, _ body: (BenchCluster) throws -> Result
+    /// Runs podmesh, and behind it Kubernetes where that is wanted and there.
+    private func withClusters<Result>(
+        of voters: Int, hasPeer: Bool = false, _ body: ([BenchCluster]) throws -> Result
     ) async throws -> Result {
         let folder = try Cleanup.temporaryFolder("api", in: directory)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let network = try BenchNetwork(count: voters + 1, prefix: "podmesh-bench")
+        let network = try BenchNetwork(count: voters + 2, prefix: "podmesh-bench")
         defer { network.remove() }
-        let servers = try await PodmeshServers(count: voters, network: network, folder: folder)
-        defer { servers.stop() }
-        return try body(BenchCluster(servers: servers, network: network, folder: folder))
+        var all: [any RaftServers] = [
+            try await PodmeshServers(count: voters, network: network, folder: folder)
+        ]
+        defer { for servers in all { servers.stop() } }
+        if hasPeer, let kubernetes {
+            tellProgress("starting Kubernetes…")
+            all.append(
+                try KubernetesServers(
+                    programs: kubernetes, machine: voters, network: network, folder: folder))
+        }
+        return try body(all.map { BenchCluster(servers: $0, network: network, folder: folder) })
     }
 
     /// Returns the rate of each line.
     private func measureRates(
-        _ cluster: BenchCluster, _ table: inout FigureTable
+        _ clusters: [BenchCluster], _ table: inout FigureTable
     ) throws -> [Double] {
-        try cluster.makeListed()
+        for cluster in clusters { try cluster.makeListed() }
         return try Self.lines.map { line in
-            let (result, serverSeconds) = try load(line, cluster)
-            table.append(Figure(line.name, .perSecond, result.rate, bound: .atLeast(line.least)))
-            table.append(Figure("    median", .milliseconds, result.median))
+            let found = try measure(line, clusters)
+            let (ours, theirs) = (found[0], found.dropFirst().first)
             table.append(
                 Figure(
-                    "    99th percentile", .milliseconds, result.percentile99,
-                    bound: line.slowest.map(Figure.Bound.atMost)))
-            // What else the machine does changes these the least.
-            for (name, seconds) in [
-                ("daemon", serverSeconds), ("client", result.processorSeconds),
-            ] {
-                let each = seconds * 1e6 / Double(max(1, result.operations))
-                table.append(Figure("    processor of the \(name), each", .microseconds, each))
-            }
-            return result.rate
+                    line.name, .perSecond, ours.rate, peer: theirs?.rate,
+                    bound: theirs == nil
+                        ? .atLeast(line.factor * line.recorded.rate)
+                        : .atLeastTimesPeer(line.factor)))
+            table.append(Figure("    median", .milliseconds, ours.median, peer: theirs?.median))
+            table.append(
+                Figure(
+                    "    99th percentile", .milliseconds, ours.slowest, peer: theirs?.slowest,
+                    bound: theirs == nil
+                        ? line.recorded.slowest.map(Figure.Bound.atMost) : .atMostTimesPeer(1)))
+            // What else the machine does changes this the least.
+            table.append(
+                Figure(
+                    "    processor of the servers, each", .microseconds, ours.processor,
+                    peer: theirs?.processor))
+            return ours.rate
         }
+    }
+
+    /// A figure that may be a fifth of that of Kubernetes.
+    private func fifth(
+        _ name: String, _ unit: Figure.Unit, _ values: [Double], recorded: Double
+    ) -> Figure {
+        let peer = values.dropFirst().first
+        return Figure(
+            name, unit, values[0], peer: peer,
+            bound: peer == nil ? .atMost(recorded / 5) : .atMostTimesPeer(0.2))
     }
 
     /// Memory with as many objects as Kubernetes was measured with, and reads among those.
-    private func measureCrowd(
-        _ cluster: BenchCluster, beside rates: [Double], _ table: inout FigureTable
-    ) throws {
-        let daemon = cluster.servers.processes[0]
-        table.append(
-            Figure(
-                "resident memory at the start", .bytes, Double(try daemon.settledBytes()),
-                bound: .atMost(497e6 / 5)))
+    private func measureCrowd(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
+        let early = try clusters.map { try $0.residentBytes }
+        table.append(fifth("resident memory at the start", .bytes, early, recorded: 497e6))
+        for cluster in clusters { try cluster.makeListed() }
+        let reads = Self.lines.filter { $0.operation == .read } + [Self.selection]
+        try clusters[0].create(10, .selection)
+        let before = try reads.map { try measure($0, [clusters[0]], among: clusters)[0].rate }
         tellProgress("7,000 Pods and 13,000 ConfigMaps…")
-        try cluster.makeListed()
-        try cluster.create(6_500, .pod)
-        try cluster.create(13_000, .configMap)
+        for cluster in clusters {
+            try cluster.create(6_500, .pod)
+            try cluster.create(13_000, .configMap)
+        }
+        let late = try clusters.map { try $0.residentBytes }
         table.append(
-            Figure(
-                "    with 7,000 Pods and 13,000 ConfigMaps", .bytes,
-                Double(try daemon.settledBytes()), bound: .atMost(1_259e6 / 5)))
-        for (line, alone) in zip(Self.lines, rates) where line.operation == .read {
+            fifth("    with 7,000 Pods and 13,000 ConfigMaps", .bytes, late, recorded: 1_259e6))
+        for (line, alone) in zip(reads, before) {
+            let rate = try measure(line, [clusters[0]], among: clusters)[0].rate
             // Two runs of the same differ by up to a fifth.
             table.append(
-                Figure(
-                    "among those: \(line.name)", .perSecond, try load(line, cluster).result.rate,
-                    bound: .atLeast(alone * 0.8)))
+                Figure("among those: \(line.name)", .perSecond, rate, bound: .atLeast(alone * 0.8)))
         }
     }
 
-    private func measureWatchDelay(_ cluster: BenchCluster, _ table: inout FigureTable) throws {
+    private func measureWatchDelay(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
         let line = Line(
             name: "50 watches told of an update", operation: .write, subject: .watched,
             connections: 50)
-        let told = try load(line, cluster).result
+        let told = try measure(line, clusters)
         table.append(
-            Figure("\(line.name): median", .milliseconds, told.median, bound: .atMost(5.4 / 5)))
-        table.append(
-            Figure(
-                "    99th percentile", .milliseconds, told.percentile99, bound: .atMost(18.0 / 5)))
+            fifth("\(line.name): median", .milliseconds, told.map(\.median), recorded: 5.4))
+        table.append(fifth("    99th percentile", .milliseconds, told.map(\.slowest), recorded: 18))
     }
 
     /// - Parameter share: how many watches each connection has.
@@ -150,6 +172,7 @@ package struct APIBench: Sendable {
         let line = Line(
             name: "memory of 10,000 watches, \(share) a connection", operation: .write,
             subject: .watched, connections: 10_000 / share, clientsOfEach: share)
+        tellProgress("\(line.name)…")
         let daemon = cluster.servers.processes[0]
         let before = try daemon.settledBytes()
         _ = try load(line, cluster)
@@ -159,60 +182,99 @@ package struct APIBench: Sendable {
                 bound: .atMost(200e6)))
     }
 
-    /// What the load client found, and the processor seconds that the servers used meanwhile.
-    private func load(
-        _ line: Line, _ cluster: BenchCluster
-    ) throws -> (result: LoadResult, serverSeconds: Double) {
+    private func measureVoters(
+        _ clusters: [BenchCluster], beside rates: [Double], _ table: inout FigureTable
+    ) throws {
+        try clusters[0].makeListed()
+        for (line, alone) in zip(Self.lines, rates) {
+            let found = try measure(line, clusters)[0]
+            table.append(
+                Figure(
+                    "three voters: \(line.name)", .perSecond, found.rate,
+                    bound: .atLeast(alone * 2 / 3)))
+            table.append(
+                Figure("    processor of the servers, each", .microseconds, found.processor))
+        }
+    }
+
+    /// What a load found: operations in a second, milliseconds of one, and the microseconds of
+    /// processor time that the servers used for each.
+    private struct Finding {
+        var rate, median, slowest, processor: Double
+    }
+
+    /// The medians of rounds in which the clusters take turns, while all others are paused.
+    private func measure(
+        _ line: Line, _ clusters: [BenchCluster], among all: [BenchCluster]? = nil
+    ) throws -> [Finding] {
         tellProgress("\(line.name)…")
-        var settings = try cluster.servers.settings(.kubernetes, line.operation)
-        settings.subject = line.subject
-        settings.clients = line.connections * line.clientsOfEach
-        settings.connections = line.connections
-        settings.seconds = isQuick ? 2 : 10
-        settings.run = String(UInt32.random(in: 0 ... .max), radix: 16)
+        let everybody = (all ?? clusters).map(\.servers)
+        defer { for servers in everybody { servers.setPaused(false) } }
+        let rounds = try (0..<(isQuick ? 3 : 5)).map { _ in
+            try clusters.map { cluster in
+                if everybody.count > 1 { for servers in everybody { servers.setPaused(true) } }
+                cluster.servers.setPaused(false)
+                return try load(line, cluster)
+            }
+        }
+        return clusters.indices.map { index in
+            func median(_ figure: (Finding) -> Double) -> Double {
+                var samples = Samples(rounds.map { figure($0[index]) })
+                return samples.median() ?? 0
+            }
+            return Finding(
+                rate: median(\.rate), median: median(\.median), slowest: median(\.slowest),
+                processor: median(\.processor))
+        }
+    }
+
+    private func load(_ line: Line, _ cluster: BenchCluster) throws -> Finding {
+        var settings = try cluster.settings(line.operation, line.subject, line.connections)
+        settings.clients *= line.clientsOfEach
+        settings.seconds = isQuick ? 1 : 2
         let before = cluster.servers.processorSeconds
         let result = try cluster.network.load(settings, in: cluster.folder)
         if result.failures > 0 { tellProgress("  \(result.failures) failed") }
         // The warm-up counts like the rest.
         let share = settings.seconds / (settings.seconds + settings.warmUpSeconds)
-        return (result, (cluster.servers.processorSeconds - before) * share)
+        let used = (cluster.servers.processorSeconds - before) * share
+        return Finding(
+            rate: result.rate, median: result.median, slowest: result.percentile99,
+            processor: used * 1e6 / Double(max(1, result.operations)))
     }
 }
 
-/// Daemons that run, and the objects that are made before they are measured.
+/// Servers that run, and the objects that are made before they are measured.
 private struct BenchCluster {
-    let servers: PodmeshServers
+    let servers: any RaftServers
     let network: BenchNetwork
     let folder: String
 
+    /// Of all processes.
+    var residentBytes: Double {
+        get throws { Double(try servers.processes.reduce(0) { try $0 + $1.settledBytes() }) }
+    }
+
+    func settings(
+        _ operation: LoadSettings.Operation, _ subject: LoadSettings.Subject, _ connections: Int
+    ) throws -> LoadSettings {
+        var settings = try servers.settings(.kubernetes, operation)
+        (settings.subject, settings.clients) = (subject, connections)
+        settings.connections = connections
+        settings.run = String(UInt32.random(in: 0 ... .max), radix: 16)
+        return settings
+    }
+
     /// Makes the 500 Pods that are listed, in a namespace of their own.
     func makeListed() throws {
-        let body = #"{"metadata":{"name":"\#(LoadContent.listed)"}}"#
-        try post(body, to: "/api/v1/namespaces", connect())
+        try create(1, .namespace)
         try create(500, .podList)
     }
 
     func create(_ count: Int, _ subject: LoadSettings.Subject) throws {
-        let connection = try connect()
-        for number in 0..<count {
-            let body = KubernetesLoad.body(subject, name: "present-\(number)")
-            try post(body, to: KubernetesLoad.path(subject), connection)
-        }
-    }
-
-    private func connect() throws -> PlainConnection {
-        try PlainConnection(socket: "\(folder)/0/data/podmesh.sock")
-    }
-
-    /// Tries for a while: a namespace's ServiceAccount comes a moment after it.
-    private func post(_ body: String, to path: String, _ connection: PlainConnection) throws {
-        let watch = Stopwatch()
-        while true {
-            try connection.send("POST", path, body: Array(body.utf8))
-            let code = try connection.answer().code
-            if code == 201 { return }
-            guard watch.elapsedSeconds < 5 else { throw BenchError("POST \(path): \(code)") }
-            usleep(10_000)
-        }
+        let connections = count.isMultiple(of: 10) ? 10 : 1
+        var settings = try settings(.write, subject, connections)
+        settings.countOfEach = count / connections
+        _ = try network.load(settings, in: folder)
     }
 }

@@ -79,11 +79,18 @@ struct BenchAPICommand: AsyncParsableCommand {
 
     @OptionGroup var options: BenchOptions
 
+    @Option(
+        help: ArgumentHelp(
+            "Measure beside Kubernetes, whose servers are in this folder.",
+            discussion: "kube-apiserver, kube-controller-manager and kube-scheduler; etcd there or "
+                + "in PATH. Needs kubectl.", valueName: "folder"), completion: .directory)
+    var kubernetes: String?
+
     @Option(help: "A folder on the disk to measure; everything in it is removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {
-        let bench = APIBench(isQuick: options.quick, directory: directory)
+        let bench = APIBench(isQuick: options.quick, directory: directory, kubernetes: kubernetes)
         try await options.run(bench.run)
     }
 }

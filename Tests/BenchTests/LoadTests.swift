@@ -189,6 +189,14 @@ import Testing
         answers = []
         try load.take(&input, answers: &answers, into: &output)
         #expect(answers == [LoadAnswer(client: 0, isGood: false)])
+        answers = []
+        for piece in ["HTTP/1.1 200 OK\r\n\r\n", "a\r\n0\r\n\r\n", "56789\r\n0\r\n", "\r\n"] {
+            #expect(answers.isEmpty)
+            input.writeString(piece)
+            try load.take(&input, answers: &answers, into: &output)
+        }
+        #expect(answers == [LoadAnswer(client: 0, isGood: true)])
+        #expect(input.readableBytes == 0)
     }
 
     @Test func `every ConfigMap of a connection has another name`() {

@@ -19,7 +19,12 @@ package struct KubernetesLoad: LoadProtocol {
         subject = settings.subject
         prefix = "bench-\(settings.run)-\(connection)-"
         let path = Self.path(settings.subject)
-        let object = settings.subject == .podList ? path : "\(path)/\(prefix)0"
+        let object =
+            switch settings.subject {
+            case .podList: path
+            case .selection: "/api/v1/pods?labelSelector=app%3Dchosen"
+            case .configMap, .document, .pod, .watched, .namespace: "\(path)/\(prefix)0"
+            }
         let host = "host: \(settings.host)\r\n"
         question = "GET \(object) HTTP/1.1\r\n\(host)accept: application/json\r\n\r\n"
         let head =
@@ -32,11 +37,11 @@ package struct KubernetesLoad: LoadProtocol {
 
     package mutating func ask(client: Int, into output: inout ByteBuffer) {
         defer { count += 1 }
-        if subject == .podList || operation == .read && count > 0 {
+        if operation == .read, count > 0 || subject == .podList || subject == .selection {
             output.writeString(question)
             return
         }
-        let name = prefix + String(count)
+        let name = subject == .namespace ? LoadContent.listed : prefix + String(count)
         let length = creation.start.utf8.count + name.utf8.count + creation.end.utf8.count
         output.writeString(creation.head)
         output.writeString(String(length))
@@ -49,7 +54,8 @@ package struct KubernetesLoad: LoadProtocol {
     static func path(_ subject: LoadSettings.Subject) -> String {
         switch subject {
         case .configMap, .document, .watched: "/api/v1/namespaces/default/configmaps"
-        case .pod: "/api/v1/namespaces/default/pods"
+        case .namespace: "/api/v1/namespaces"
+        case .pod, .selection: "/api/v1/namespaces/default/pods"
         case .podList: "/api/v1/namespaces/\(LoadContent.listed)/pods"
         }
     }
@@ -59,10 +65,12 @@ package struct KubernetesLoad: LoadProtocol {
         switch subject {
         case .configMap, .watched: configMap(name, bytes: LoadContent.valueBytes)
         case .document: configMap(name, bytes: 1_300)
-        case .pod, .podList:
+        case .namespace: #"{"metadata":{"name":"\#(name)"}}"#
+        case .pod, .podList, .selection:
             """
             {"apiVersion":"v1","kind":"Pod","metadata":{"name":"\(name)",\
-            "labels":{"app":"web","tier":"front"}},"spec":{"nodeSelector":{"bench":"nowhere"},\
+            "labels":{"app":"\(subject == .selection ? "chosen" : "web")","tier":"front"}},\
+            "spec":{"nodeSelector":{"bench":"nowhere"},\
             "containers":[{"name":"web","image":"docker.io/library/busybox:1.36",\
             "command":["sleep","3600"],"ports":[{"name":"http","containerPort":80}],\
             "env":[{"name":"MODE","value":"bench"}],\
@@ -81,12 +89,25 @@ package struct KubernetesLoad: LoadProtocol {
         _ input: inout ByteBuffer, answers: inout [LoadAnswer], into output: inout ByteBuffer
     ) throws(BenchError) {
         guard let head = input.withUnsafeReadableBytes(Self.head) else { return }
-        guard let status = head.status, let length = head.length
-        else { throw BenchError("the API answered without a status or a length") }
-        let whole = head.bytes + length
-        guard input.readableBytes >= whole else { return }
+        guard let status = head.status else { throw BenchError("an answer has no status") }
+        let whole =
+            head.length.map { head.bytes + $0 }
+            ?? input.withUnsafeReadableBytes { Self.endOfChunks(in: $0, from: head.bytes) }
+        guard let whole, input.readableBytes >= whole else { return }
         input.moveReaderIndex(forwardBy: whole)
         answers.append(LoadAnswer(client: 0, isGood: (200..<300).contains(status)))
+    }
+
+    /// Where a body in chunks ends (RFC 9112 §7.1); nil while the last one has not begun.
+    private static func endOfChunks(in bytes: UnsafeRawBufferPointer, from start: Int) -> Int? {
+        var start = start
+        while start < bytes.count, let end = bytes[start...].firstIndex(of: UInt8(ascii: "\n")) {
+            let digits = String(decoding: bytes[start..<end].dropLast(), as: UTF8.self)
+            let length = Int(UInt32(digits, radix: 16) ?? 0)
+            start = end + 1 + length + 2
+            if length == 0 { return start }
+        }
+        return nil
     }
 
     /// What a client needs of an answer's head, read in place: the client must cost little beside

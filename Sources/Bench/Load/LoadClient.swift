@@ -16,6 +16,9 @@ package struct LoadClient: Sendable {
     /// Connects, keeps the server busy for the time that the settings say, and tells what it did.
     package func run() async throws -> LoadResult {
         if settings.subject == .watched { return try await WatchLoad(settings: settings).run() }
+        if let count = settings.countOfEach {
+            return try await CountedLoad(settings: settings, countOfEach: count).run()
+        }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let loop = group.next()
         let settings = settings

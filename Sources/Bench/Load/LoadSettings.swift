@@ -19,6 +19,10 @@ package struct LoadSettings: Codable, Sendable {
         case pod
         /// The Pods of the namespace `LoadContent.listed`, all in one answer.
         case podList
+        /// A few Pods, which a label selects among all of the cluster.
+        case selection
+        /// The namespace `LoadContent.listed`.
+        case namespace
         /// A ConfigMap that is changed while every client watches it.
         case watched
     }
@@ -38,6 +42,9 @@ package struct LoadSettings: Codable, Sendable {
     package var connections = 1
     package var warmUpSeconds = 0.5
     package var seconds = 1.0
+    /// When set, the load ends after so many good operations of each client, instead of after a
+    /// time; what failed is tried again.
+    package var countOfEach: Int?
     /// Tells this run's objects from those of other runs.
     package var run = ""
     /// Nil for a server without TLS.

@@ -34,15 +34,14 @@ struct WatchLoad {
         let share = settings.clients / settings.connections
         let tls = try settings.identity?.makeTLS(offering: share > 1 ? ["h2"] : [])
         for _ in 0..<settings.connections {
+            // The server takes more than a hundred streams once its settings are acknowledged, and
+            // sends them unasked.
+            let settled =
+                share > 1 ? try await loop.submit { meter.value.expect(1, on: loop) }.get() : nil
             let channel = try await settings.connect(on: loop, tls: tls) {
                 EventHandler(meter: meter.value, reads: share > 1 ? .frames : .chunks)
             }
-            if share > 1 {
-                // The server takes more than a hundred streams once its settings are acknowledged.
-                var greeting = ByteBuffer()
-                HTTP2Frame.writeGreeting(window: 1 << 30, into: &greeting)
-                _ = try await send(greeting, to: channel, awaiting: 1)
-            }
+            _ = try await settled?.get()
             _ = try await send(watches(share), to: channel, awaiting: share)
         }
         var samples = Samples()
@@ -127,6 +126,13 @@ private final class EventHandler: ChannelInboundHandler {
     init(meter: EventMeter, reads form: Form) {
         self.meter = meter
         self.form = form
+    }
+
+    func channelActive(context: ChannelHandlerContext) {
+        guard form == .frames else { return }
+        var greeting = ByteBuffer()
+        HTTP2Frame.writeGreeting(window: 1 << 30, into: &greeting)
+        context.channel.writeAndFlush(greeting, promise: nil)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
