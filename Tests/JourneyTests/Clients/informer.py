@@ -223,7 +223,9 @@ def a_reflector_that_was_away_too_long_lists_again():
                           Reflector.PATH + ("/large" if number else ""), json=body)
         expect(made.ok, made.text)
     reflector.start()
-    eventually("it has the newest", lambda: reflector.store["large"] == made.json())
+    # Items of a list do not name their type.
+    newest = {name: made.json()[name] for name in ["metadata", "data"]}
+    eventually("it has the newest", lambda: reflector.store["large"] == newest)
     expect(reflector.counts["lists"] == 2 and reflector.counts["events"] == 0, reflector.counts)
     reflector.is_over = True
     server.ask("DELETE", f"/api/v1/namespaces/{SPACE}")
