@@ -65,6 +65,8 @@ package struct DaemonConfiguration: Sendable {
 package struct DaemonLimits: Sendable, Equatable {
     /// Requests and writes that wait for the log; beyond it clients get 429.
     package var pendingMax = 4_096
+    /// Reads that wait for barriers, without a seat; further ones wait for a seat.
+    package var waitingReadsMax = 256
     /// Bytes of the requests among them; beyond it clients get 429.
     package var pendingBytesMax = 128 * 1_024 * 1_024
     /// Open watches; beyond it clients get 429.

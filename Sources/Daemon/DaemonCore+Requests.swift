@@ -107,6 +107,13 @@ extension DaemonCore {
 
     // MARK: Reads
 
+    /// ``WaitingReads`` bounds how many of these there are.
+    mutating func onBarrier(_ ticket: Ticket, at now: Instant) {
+        let number = enter(
+            .barrier(ticket), .awaitingReadIndex, until: now + configuration.limits.requestTimeout)
+        stepRaft(.readIndex(number), at: now)
+    }
+
     mutating func onReadReady(_ number: Ticket, _ index: UInt64) {
         guard case .awaitingReadIndex = pending[number]?.phase else { return }
         pending.setPhase(number, .awaitingIndex(index))
@@ -167,6 +174,9 @@ extension DaemonCore {
                 write, by: user, snapshot: store.snapshot, at: wallTime,
                 after: pending.answers(for: number))
             perform(outcome, number, evaluations: count, at: now, into: &out)
+        case .barrier(let ticket):
+            pending.remove(number)
+            out.append(.barrierPassed(ticket, nil))
         case .call(let ticket, let key):
             if let key { answerRead(number, ticket, key, into: &out) }
         case .identity(_, let request):
@@ -272,7 +282,7 @@ extension DaemonCore {
         switch pending.remove(number)?.origin {
         case .control(let ticket, _): stepControl(.finished(ticket, result), at: now)
         case .kubelet(let ticket, _): stepKubelet(.written(ticket, result), at: now)
-        case .client, .call, .identity, .synchronization, .bootstrap, nil: break
+        case .client, .barrier, .call, .identity, .synchronization, .bootstrap, nil: break
         }
     }
 
@@ -350,7 +360,7 @@ extension DaemonCore {
                 guard let response = proposal.response else { return }
                 finish(number, response.result(at: revision), at: now)
             case .identity: finishIdentity(number, nil, at: now, into: &out)
-            case .call, .synchronization, .bootstrap:
+            case .barrier, .call, .synchronization, .bootstrap:
                 pending.remove(number)
             }
         case .conflict:
@@ -374,7 +384,7 @@ extension DaemonCore {
             switch entry.phase {
             case .pausing:
                 switch entry.origin {
-                case .client, .call, .synchronization:
+                case .client, .barrier, .call, .synchronization:
                     pending.setPhase(number, .awaitingReadIndex)
                     stepRaft(.readIndex(number), at: now)
                 case .control, .kubelet, .identity, .bootstrap:
@@ -403,6 +413,9 @@ extension DaemonCore {
         case .client(let ticket, _):
             pending.remove(number)
             out.append(.respond(ticket, .status(error)))
+        case .barrier(let ticket):
+            pending.remove(number)
+            out.append(.barrierPassed(ticket, error))
         case .call(let ticket, _):
             pending.remove(number)
             let refusal: StoreRefusal = error == Self.tooLarge ? .tooLarge : .timedOut

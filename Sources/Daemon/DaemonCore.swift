@@ -210,6 +210,7 @@ package struct DaemonCore: Sendable {
         case .request(let ticket, let request): onArrival(ticket, request, at: now, into: &out)
         case .evaluated(let ticket, let request, let write):
             onEvaluated(ticket, request, write, at: now, into: &out)
+        case .barrier(let ticket): onBarrier(ticket, at: now)
         case .call(let ticket, let call): onCall(ticket, call, at: now, into: &out)
         case .scanned(let ticket, let watch): onScanned(ticket, watch, at: now, into: &out)
         case .cancelled(let ticket): onCancelled(ticket, at: now, into: &out)

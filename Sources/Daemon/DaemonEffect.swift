@@ -49,6 +49,8 @@ package enum DaemonEffect: Sendable {
 
     // Clients.
     case respond(Ticket, APIResponse)
+    /// The answer to `.barrier`: its reads may be evaluated with the newest view, or are refused.
+    case barrierPassed(Ticket, StatusError?)
     /// Evaluate it on another thread, give the client a response if it comes to one, and answer
     /// with `.scanned`.
     indirect case scan(Ticket, Scan)

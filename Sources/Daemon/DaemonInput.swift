@@ -38,6 +38,9 @@ package enum DaemonInput: Sendable {
     /// A client's write that was evaluated with a ``RequestView`` of this machine. Its
     /// preconditions say what it rests on, so an old view costs another evaluation, no more.
     indirect case evaluated(Ticket, APIRequest, EvaluatedWrite)
+    /// Reads wait beside the loop until this machine holds every write that was acknowledged before
+    /// now; answered by `.barrierPassed`.
+    case barrier(Ticket)
     /// The answer to `.scan`: the watch that it came to, or nil when the client has its response.
     indirect case scanned(Ticket, ScannedWatch?)
     /// A call to the Store from a machine's link; answered by `.answerCall`.
@@ -67,7 +70,7 @@ package enum DaemonInput: Sendable {
     /// Whether what follows from it may wait for the other inputs that arrived with it.
     var mayGather: Bool {
         switch self {
-        case .raft, .persisted, .request, .evaluated, .call: true
+        case .raft, .persisted, .request, .evaluated, .barrier, .call: true
         default: false
         }
     }

@@ -10,6 +10,8 @@ struct PendingTable: Sendable {
     /// Who waits for the answer.
     enum Origin: Sendable {
         indirect case client(Ticket, APIRequest)
+        /// Reads that wait beside the loop.
+        case barrier(Ticket)
         /// A call to the Store; the key of a read, nil for a transaction.
         case call(Ticket, Key?)
         indirect case control(Ticket, ObjectWrite)

@@ -46,6 +46,9 @@ package final class RequestView: Sendable {
         case respond(APIResponse)
         /// A write for ``DaemonInput/evaluated(_:_:_:)``.
         case write(EvaluatedWrite)
+        /// A read of the newest state, which this view may lack: evaluate it anew when a
+        /// ``DaemonInput/barrier(_:)`` that is handed in from now on has passed.
+        case awaitsBarrier
         /// The core must evaluate it: as ``DaemonInput/request(_:_:)``.
         case undecided
     }
@@ -67,8 +70,11 @@ package final class RequestView: Sendable {
     ///   - ticket: that of the request. Names and UIDs are drawn from it, so it must be another one
     ///     for each request.
     ///   - flow: as ``flow(of:at:)`` says.
+    ///   - isPastBarrier: whether the request has waited for a barrier, and this view was taken
+    ///     after it passed.
     package func evaluate(
-        _ ticket: Ticket, _ request: APIRequest, flow: FlowIdentity?, at wall: WallTime
+        _ ticket: Ticket, _ request: APIRequest, flow: FlowIdentity?, at wall: WallTime,
+        isPastBarrier: Bool = false
     ) -> Verdict {
         guard !request.isUpgrade,
             request.query.isEmpty || !request.query.contains("watch="),
@@ -80,12 +86,15 @@ package final class RequestView: Sendable {
             return .undecided
         }
         var mayRespond = true
+        let isCurrent = standing == .current || isPastBarrier
         // Without a query nothing more than the newest state can be asked for.
-        if standing != .current || !request.query.isEmpty {
+        if !isCurrent || !request.query.isEmpty {
             switch api.requirement(of: request) {
             case .refused(let response): return .respond(response)
             case .anySnapshot: break
-            case .consistentRead where standing == .current: break
+            case .consistentRead where isCurrent: break
+            case .consistentRead where request.method == .get && request.body.isEmpty:
+                return .awaitsBarrier
             case .consistentRead:
                 // The log checks what a write rests on, so it needs no read index before. A refusal
                 // never gets there, nor does what a deletion of many has not seen.

@@ -1,7 +1,6 @@
 import API
 import Base
 import Daemon
-import Gossip
 import Raft
 import Store
 import Testing
@@ -28,13 +27,7 @@ import Testing
 
         /// The machine learns of the leader, by the mesh and by the log.
         mutating func follow() {
-            let address = PeerAddress(ip: "192.0.2.2", port: 7946)
-            let record = GossipMember(
-                name: leader, address: address, incarnation: 1,
-                tags: ["api": "6443", "raft": "7947"])
-            let message = GossipDatagram(.gossip, rumors: [.member(record)])
-            machine.give(
-                .datagram(from: leader, address: address, payload: GossipCodec.encode(message)))
+            machine.meet(leader)
             machine.give(.raft(from: leader, .heartbeat(term: term, commit: 0, round: 1)))
         }
 

@@ -22,6 +22,10 @@ struct OneMachine {
     private(set) var responses: [Ticket: APIResponse] = [:]
     private(set) var watchBytes: [Ticket: [[UInt8]]] = [:]
     private(set) var endedWatches: Set<Ticket> = []
+    /// Of the last heartbeat that it sent.
+    private var round: UInt64 = 0
+    /// The barriers that are over: 200, or the code of their refusal.
+    private(set) var barriers: [Ticket: Int] = [:]
     /// What requests about identities were refused for.
     private(set) var identityRefusals: [Ticket: StatusError] = [:]
     private(set) var proxyRules: ProxyRules?
@@ -114,6 +118,20 @@ struct OneMachine {
         return other
     }
 
+    /// Learns by the mesh where another machine is; nothing is sent to one before.
+    mutating func meet(_ other: MachineName) {
+        let address = PeerAddress(ip: "192.0.2.2", port: 7946)
+        let record = GossipMember(
+            name: other, address: address, incarnation: 1, tags: ["api": "6443", "raft": "7947"])
+        let message = GossipDatagram(.gossip, rumors: [.member(record)])
+        give(.datagram(from: other, address: address, payload: GossipCodec.encode(message)))
+    }
+
+    /// Another voter answers the newest round of heartbeats.
+    mutating func answerHeartbeat(from voter: MachineName) {
+        give(.raft(from: voter, .heartbeatResponse(term: core.raft.term, round: round)))
+    }
+
     mutating func give(_ input: DaemonInput) {
         var inputs = [input]
         while !inputs.isEmpty {
@@ -127,7 +145,9 @@ struct OneMachine {
                     if isDiskAnswering { inputs += takeAnswers() }
                 case .sendRaft(_, _, .forwardProposal(let origin, let command)):
                     forwarded.append((origin, command))
+                case .sendRaft(_, _, .heartbeat(_, _, let newest, _)): round = newest
                 case .respond(let ticket, let response): responses[ticket] = response
+                case .barrierPassed(let ticket, let error): barriers[ticket] = error?.code ?? 200
                 case .watchBytes(let tickets, let bytes):
                     for ticket in tickets { watchBytes[ticket, default: []] += [bytes] }
                 case .scan(let ticket, let scan):

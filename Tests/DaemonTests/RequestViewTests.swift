@@ -164,7 +164,7 @@ struct RequestViewTests {
         machine.give(.raft(from: other, .appendResponse(term: 2, match: match)))
         _ = try Self.create("a", Ticket(900), machine.core.view)
         for request in [
-            Self.request(.get, Self.configMaps), Self.request(.delete, Self.configMaps),
+            Self.request(.delete, Self.configMaps),
             Self.request(.put, Self.configMaps + "/b", body: OneMachine.configMap("b")),
         ] {
             let verdict = machine.core.view.evaluate(Ticket(1), request, flow: nil, at: Self.wall)
@@ -175,6 +175,49 @@ struct RequestViewTests {
         }
     }
 
+    @Test("a leader's barrier passes when a majority has answered a round that began after it")
+    func barrier() throws {
+        var machine = try OneMachine()
+        let other = try machine.restartAndWinElection()
+        let match = machine.core.raft.lastIndex
+        machine.give(.raft(from: other, .appendResponse(term: 2, match: match)))
+        machine.meet(other)
+        #expect(!Self.isDecided("", machine))
+        machine.give(.barrier(Ticket(1)))
+        machine.give(.barrier(Ticket(2)))
+        #expect(machine.barriers.isEmpty)
+        machine.answerHeartbeat(from: other)
+        #expect(machine.barriers == [Ticket(1): 200])
+        #expect(Self.isDecided("", machine, isPastBarrier: true))
+        machine.answerHeartbeat(from: other)
+        #expect(machine.barriers[Ticket(2)] == 200)
+    }
+
+    @Test("without a majority a barrier fails when a request would")
+    func failedBarrier() throws {
+        var machine = try OneMachine()
+        _ = try machine.restartAndWinElection()
+        machine.give(.barrier(Ticket(1)))
+        machine.wake(after: machine.core.configuration.limits.requestTimeout)
+        #expect(machine.barriers == [Ticket(1): 504])
+    }
+
+    @Test("a read never shares a barrier that was handed in before it came")
+    func batches() throws {
+        var reads = WaitingReads<String>(countMax: 3)
+        func close() -> Ticket? {
+            if case .barrier(let ticket) = reads.close() { ticket } else { nil }
+        }
+        #expect(close() == nil)
+        #expect([reads.add("a"), reads.add("b")] == [true, true])
+        let first = try #require(close())
+        #expect([reads.add("c"), reads.add("too many")] == [true, false])
+        #expect(reads.take(first) == ["a", "b"])
+        #expect([reads.add("d")] == [true])
+        let second = try #require(close())
+        #expect(reads.take(second) == ["c", "d"])
+    }
+
     /// It would show the state of its last snapshot, and a new machine nothing at all.
     @Test("a machine that has started answers nobody before it was current")
     func start() throws {
@@ -183,11 +226,19 @@ struct RequestViewTests {
         #expect(!Self.isDecided("resourceVersion=0", machine))
     }
 
-    private static func isDecided(_ query: String, _ machine: OneMachine) -> Bool {
-        let list = request(.get, configMaps, query: query)
-        if case .undecided = machine.core.view.evaluate(Ticket(1), list, flow: nil, at: wall) {
+    /// Whether a list is answered; if not, it must wait for a barrier.
+    private static func isDecided(
+        _ query: String, _ machine: OneMachine, isPastBarrier: Bool = false
+    ) -> Bool {
+        let verdict = machine.core.view.evaluate(
+            Ticket(1), request(.get, configMaps, query: query), flow: nil, at: wall,
+            isPastBarrier: isPastBarrier)
+        switch verdict {
+        case .respond: return true
+        case .awaitsBarrier: return false
+        case .write, .undecided:
+            Issue.record("a list came to \(verdict)")
             return false
         }
-        return true
     }
 }

@@ -4,13 +4,17 @@ import Daemon
 import Foundation
 import JSON
 import NIOConcurrencyHelpers
+import NIOCore
 import NIOHTTP1
 import Objects
 
-/// A client's request on its way to the daemon's loop.
+/// A client's request on its way to the daemon's loop, and where its answer goes.
 struct APIInput: Sendable {
     var ticket: Ticket
     var request: APIRequest
+    var http: HTTPRequest
+    var exchange: HTTPExchange
+    var flow: FlowIdentity?
     /// Set for a write whose evaluation is done.
     var evaluated: EvaluatedWrite?
     /// What the audit log holds of the request, if anything.
@@ -26,6 +30,7 @@ final class APIFront: HTTPRequestReceiver {
     /// Writes the audit log; nil when there is none.
     private let auditor: Auditor?
     private let counter = NIOLockedValueBox(TicketCounter())
+    private let gathered = NIOLockedValueBox<[ObjectIdentifier: [DaemonShell.Mail]]>([:])
     private let tokens = NIOLockedValueBox<[ServiceAccountTokens]>([])
 
     /// - Parameter routes: answer the paths that are podmesh's own.
@@ -86,17 +91,49 @@ final class APIFront: HTTPRequestReceiver {
         let audit = auditor?.begin(apiRequest, request, exchange) { policy, origin in
             view?.auditTrail(of: apiRequest, by: policy, from: origin, at: wall)
         }
-        switch view?.evaluate(ticket, apiRequest, flow: flow, at: wall) {
+        let input = APIInput(
+            ticket: ticket, request: apiRequest, http: request, exchange: exchange, flow: flow,
+            audit: audit)
+        follow(view?.evaluate(ticket, apiRequest, flow: flow, at: wall), for: input)
+    }
+
+    /// Goes on with reads whose barrier has passed, or has failed. Called on their event loop.
+    func resume(_ reads: [APIInput], refusal: StatusError?) {
+        let (view, wall) = (shell.view.withLockedValue { $0 }, WallTime.now)
+        for read in reads {
+            let verdict =
+                refusal.map { .respond(.status($0)) }
+                ?? view?.evaluate(
+                    read.ticket, read.request, flow: read.flow, at: wall, isPastBarrier: true)
+            follow(verdict, for: read)
+        }
+    }
+
+    private func follow(_ verdict: RequestView.Verdict?, for input: consuming APIInput) {
+        let loop = input.exchange.channel.eventLoop
+        switch verdict {
         case .respond(let response):
-            auditor?.write(audit?.completed(response, at: .now))
-            exchange.respond(response)
+            auditor?.write(input.audit?.completed(response, at: .now))
+            input.exchange.respond(response)
         case .write(let write):
-            let input = APIInput(
-                ticket: ticket, request: apiRequest, evaluated: write, audit: audit)
-            shell.deliver(.request(input, request, exchange))
-        case .undecided, nil:
-            let input = APIInput(ticket: ticket, request: apiRequest, audit: audit)
-            shell.deliver(.request(input, request, exchange))
+            input.evaluated = write
+            post(.request(input), from: loop)
+        case .awaitsBarrier: post(.read(input), from: loop)
+        case .undecided, nil: post(.request(input), from: loop)
+        }
+    }
+
+    /// What an event loop finds in its sockets at one time goes to the daemon together, and shares
+    /// a round of heartbeats or an append to the log there.
+    private func post(_ letter: DaemonShell.Mail, from loop: any EventLoop) {
+        let key = ObjectIdentifier(loop)
+        let isFirst = gathered.withLockedValue { gathered in
+            gathered[key, default: []].append(letter)
+            return gathered[key]?.count == 1
+        }
+        guard isFirst else { return }
+        loop.execute { [self] in
+            shell.deliver(gathered.withLockedValue { $0.removeValue(forKey: key) } ?? [])
         }
     }
 

@@ -52,6 +52,7 @@ extension DaemonShell {
         case .readSnapshot(let ticket, let metadata, let offset, let countMax):
             readSnapshot(ticket, metadata, offset: offset, countMax: countMax)
         case .respond(let ticket, let response): respond(ticket, response)
+        case .barrierPassed(let ticket, let refusal): resumeReads(behind: ticket, refusal)
         case .scan(let ticket, let scan): run(ticket, scan)
         case .beginWatch(let ticket, let contentType): beginWatch(ticket, contentType)
         case .watchBytes(let tickets, let bytes):
@@ -189,10 +190,10 @@ extension DaemonShell {
     // MARK: Clients
 
     /// Takes a request from the HTTP server and remembers where its answer goes.
-    func accept(_ input: APIInput, _ http: HTTPRequest, _ exchange: HTTPExchange) {
-        let ticket = input.ticket
+    func accept(_ input: APIInput) {
+        let (ticket, exchange) = (input.ticket, input.exchange)
         exchanges[ticket] = ClientExchange(
-            request: http, credential: input.request.credential, exchange: exchange,
+            request: input.http, credential: input.request.credential, exchange: exchange,
             audit: input.audit)
         exchange.onClose { [self] in
             eventLoop.execute { self.assumeIsolated { $0.cancel(ticket) } }
@@ -201,6 +202,18 @@ extension DaemonShell {
             receive(.evaluated(ticket, input.request, evaluated))
         } else {
             receive(.request(ticket, input.request))
+        }
+    }
+
+    /// Each of the API's threads is woken once for all of its reads.
+    private func resumeReads(behind barrier: Ticket, _ refusal: StatusError?) {
+        let batches = Dictionary(grouping: waitingReads.take(barrier)) {
+            ObjectIdentifier($0.exchange.channel.eventLoop)
+        }
+        for reads in batches.values {
+            reads[0].exchange.channel.eventLoop.execute { [front] in
+                front?.resume(reads, refusal: refusal)
+            }
         }
     }
 

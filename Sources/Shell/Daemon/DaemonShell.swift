@@ -59,6 +59,7 @@ actor DaemonShell {
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)
     var exchanges: [Ticket: ClientExchange] = [:]
+    var waitingReads: WaitingReads<APIInput>
     /// Watches that have begun. They are many and last long, so nothing of their requests is kept.
     var watches: [Ticket: HTTPExchange] = [:]
     var onLeft: (@Sendable () -> Void)?
@@ -122,6 +123,7 @@ actor DaemonShell {
         podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
         peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
         zone = NIOLockedValueBox(core.zone)
+        waitingReads = WaitingReads(countMax: core.configuration.limits.waitingReadsMax)
         self.eventLoop = eventLoop
         self.logger = logger
     }
@@ -144,7 +146,9 @@ actor DaemonShell {
     /// What another thread hands in.
     enum Mail: Sendable {
         case input(DaemonInput)
-        case request(APIInput, HTTPRequest, HTTPExchange)
+        case request(APIInput)
+        /// A request that awaits a barrier.
+        case read(APIInput)
     }
 
     /// Hands an input in from any thread.
@@ -152,15 +156,15 @@ actor DaemonShell {
         if eventLoop.inEventLoop {
             assumeIsolated { $0.receive(input) }
         } else {
-            deliver(.input(input))
+            deliver([.input(input)])
         }
     }
 
     /// Hands something in from another thread. The loop is woken once for all that waits.
-    nonisolated func deliver(_ letter: Mail) {
+    nonisolated func deliver(_ letters: [Mail]) {
         let isFirst = mail.withLockedValue { mail in
-            mail.append(letter)
-            return mail.count == 1
+            defer { mail += letters }
+            return mail.isEmpty
         }
         if isFirst { eventLoop.execute { self.assumeIsolated { $0.takeMail() } } }
     }
@@ -173,9 +177,11 @@ actor DaemonShell {
         for letter in letters {
             switch letter {
             case .input(let input): receive(input)
-            case .request(let input, let http, let exchange): accept(input, http, exchange)
+            case .request(let input): accept(input)
+            case .read(let input): if !waitingReads.add(input) { accept(input) }
             }
         }
+        if let barrier = waitingReads.close() { receive(barrier) }
     }
 
     /// Takes an input on the loop. What arrives in one turn of the loop is stepped together when

@@ -24,7 +24,8 @@ enum TraceDigest {
         case .persisted(let persistence): digest.mix(persistence.sequence)
         case .wallTime(let time): digest.mix(UInt64(bitPattern: time.seconds))
         case .kubelet(.finished(let ticket, _)): digest.mix(ticket.number)
-        case .identity(let ticket, _), .scanned(let ticket, _): digest.mix(ticket.number)
+        case .identity(let ticket, _), .scanned(let ticket, _), .barrier(let ticket):
+            digest.mix(ticket.number)
         case .certificateInstalled(let certificate): digest.mix(certificate.serial)
         case .wake, .start, .snapshotSaved, .snapshotFailed, .snapshotWritten,
             .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable,
@@ -61,7 +62,7 @@ enum TraceDigest {
         case .beginWatch(let ticket, _), .endWatch(let ticket), .openStream(let ticket, _),
             .issueToken(let ticket, _), .issuePodToken(let ticket, _), .answerCall(let ticket, _),
             .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
-            .serveOpenIDKeys(let ticket), .scan(let ticket, _),
+            .serveOpenIDKeys(let ticket), .scan(let ticket, _), .barrierPassed(let ticket, _),
             .gatherUsage(let ticket, _, _), .sign(let ticket, _), .callWebhook(let ticket, _),
             .probeExtension(let ticket, _):
             digest.mix(ticket.number)

@@ -41,6 +41,7 @@ enum TraceText {
             "request \(ticket.number): \(request.method.rawValue) \(request.path) \(request.query)"
         case .evaluated(let ticket, let request, _):
             "evaluated \(ticket.number): \(request.method.rawValue) \(request.path)"
+        case .barrier(let ticket): "barrier \(ticket.number)"
         case .scanned(let ticket, _): "scan \(ticket.number) done"
         case .call(let ticket, let call): "call \(ticket.number): \(call)"
         case .cancelled(let ticket): "request \(ticket.number) cancelled"
@@ -87,6 +88,8 @@ enum TraceText {
         case .readSnapshot(_, let metadata, let offset, _):
             "read snapshot \(metadata.index) from \(offset)"
         case .respond(let ticket, let response): "respond \(ticket.number): \(response.code)"
+        case .barrierPassed(let ticket, let refusal):
+            "barrier \(ticket.number) \(refusal == nil ? "passed" : "failed")"
         case .scan(let ticket, _): "scan \(ticket.number)"
         case .beginWatch(let ticket, _): "watch \(ticket.number) begins"
         case .watchBytes(let tickets, let bytes):

@@ -2,6 +2,7 @@ import API
 import Base
 import Daemon
 import JSON
+import Objects
 
 /// What reaches a client.
 enum ClientSignal {
@@ -122,16 +123,30 @@ extension World {
                     .request(ticket, exchange.request)), at: now)
             return
         }
-        // As a shell does on its threads: with the view there is now, told some time later.
+        evaluate(ticket, with: view, isPastBarrier: false)
+    }
+
+    /// Each read has a barrier of its own here, under its own ticket.
+    func resumeRead(_ ticket: Ticket, refusal: StatusError?, on machine: VirtualMachine) {
+        if let refusal { return answer(ticket, .response(.status(refusal))) }
+        guard let view = machine.core?.inspect({ $0.view }) else { return }
+        evaluate(ticket, with: view, isPastBarrier: true)
+    }
+
+    /// As a shell does on its threads: with the view there is now, told some time later.
+    private func evaluate(_ ticket: Ticket, with view: RequestView, isPastBarrier: Bool) {
+        guard let exchange = workload.exchanges[ticket] else { return }
+        let (machine, request) = (machines[exchange.machine], exchange.request)
         let wall = machine.clock.wall(at: now)
-        var input = DaemonInput.request(ticket, exchange.request)
+        var input = DaemonInput.request(ticket, request)
         var delay = Span.zero
-        let flow = view.flow(of: exchange.request, at: wall)
-        switch view.evaluate(ticket, exchange.request, flow: flow, at: wall) {
+        let flow = view.flow(of: request, at: wall)
+        switch view.evaluate(ticket, request, flow: flow, at: wall, isPastBarrier: isPastBarrier) {
         case .respond(let response): return answer(ticket, .response(response))
         case .write(let write):
-            input = .evaluated(ticket, exchange.request, write)
+            input = .evaluated(ticket, request, write)
             delay = Self.evaluationDelay
+        case .awaitsBarrier: input = .barrier(ticket)
         case .undecided: break
         }
         queue.add(

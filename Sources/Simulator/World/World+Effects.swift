@@ -49,6 +49,7 @@ extension World {
             let read = machine.disk.read(metadata, offset: offset, countMax: countMax)
             answer(read, ticket, of: machine)
         case .respond(let ticket, let response): answer(ticket, .response(response))
+        case .barrierPassed(let ticket, let error): resumeRead(ticket, refusal: error, on: machine)
         case .scan(let ticket, let scan): run(scan, ticket, on: machine)
         case .beginWatch(let ticket, _): answer(ticket, .streamBegan)
         case .watchBytes(let tickets, let bytes):
