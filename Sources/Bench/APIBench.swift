@@ -59,45 +59,48 @@ package struct APIBench: Sendable {
         var table = FigureTable(peer: "Kubernetes")
         // What was measured is worth seeing, whatever fails later.
         defer { print(table.text) }
-        let rates = try await withClusters(of: 1, hasPeer: true) { clusters in
+        try await withClusters(of: 1, hasPeer: true) { clusters in
             try measureWatchDelay(clusters, &table)
-            return try measureRates(clusters, &table)
+            try measureRates(clusters, &table)
         }
-        try await withClusters(of: 1, hasPeer: true) { try measureCrowd($0, &table) }
+        try await withClusters(of: 1, hasPeer: true) { try measureMemory($0, &table) }
+        try await withClusters(of: 1, 1) { try measureCrowd($0, &table) }
         for share in [250, 1] {
             try await withClusters(of: 1) { try measureWatchMemory($0[0], share: share, &table) }
         }
-        try await withClusters(of: 3) { try measureVoters($0, beside: rates, &table) }
+        try await withClusters(of: 3, 1) { try measureVoters($0, &table) }
         return table.isEveryBoundMet
     }
 
-    /// Runs podmesh, and behind it Kubernetes where that is wanted and there.
-    private func withClusters<Result>(
-        of voters: Int, hasPeer: Bool = false, _ body: ([BenchCluster]) throws -> Result
-    ) async throws -> Result {
+    /// Runs clusters of podmesh with so many voters each, and behind them Kubernetes where that is
+    /// wanted and there.
+    private func withClusters(
+        of sizes: Int..., hasPeer: Bool = false, _ body: ([BenchCluster]) throws -> Void
+    ) async throws {
         let folder = try Cleanup.temporaryFolder("api", in: directory)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let network = try BenchNetwork(count: voters + 2, prefix: "podmesh-bench")
+        let network = try BenchNetwork(count: sizes.reduce(2, +), prefix: "podmesh-bench")
         defer { network.remove() }
-        var all: [any RaftServers] = [
-            try await PodmeshServers(count: voters, network: network, folder: folder)
-        ]
+        var all: [any RaftServers] = []
         defer { for servers in all { servers.stop() } }
+        var next = 0
+        for size in sizes {
+            all.append(
+                try await PodmeshServers(count: size, from: next, network: network, folder: folder))
+            next += size
+        }
         if hasPeer, let kubernetes {
             tellProgress("starting Kubernetes…")
             all.append(
                 try KubernetesServers(
-                    programs: kubernetes, machine: voters, network: network, folder: folder))
+                    programs: kubernetes, machine: next, network: network, folder: folder))
         }
-        return try body(all.map { BenchCluster(servers: $0, network: network, folder: folder) })
+        try body(all.map { BenchCluster(servers: $0, network: network, folder: folder) })
     }
 
-    /// Returns the rate of each line.
-    private func measureRates(
-        _ clusters: [BenchCluster], _ table: inout FigureTable
-    ) throws -> [Double] {
+    private func measureRates(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
         for cluster in clusters { try cluster.makeListed() }
-        return try Self.lines.map { line in
+        for line in Self.lines {
             let found = try measure(line, clusters)
             let (ours, theirs) = (found[0], found.dropFirst().first)
             table.append(
@@ -117,7 +120,6 @@ package struct APIBench: Sendable {
                 Figure(
                     "    processor of the servers, each", .microseconds, ours.processor,
                     peer: theirs?.processor))
-            return ours.rate
         }
     }
 
@@ -131,27 +133,33 @@ package struct APIBench: Sendable {
             bound: peer == nil ? .atMost(recorded / 5) : .atMostTimesPeer(0.2))
     }
 
-    /// Memory with as many objects as Kubernetes was measured with, and reads among those.
-    private func measureCrowd(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
+    /// With as many objects as Kubernetes was once measured with.
+    private func measureMemory(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
         let early = try clusters.map { try $0.residentBytes }
         table.append(fifth("resident memory at the start", .bytes, early, recorded: 497e6))
-        for cluster in clusters { try cluster.makeListed() }
-        let reads = Self.lines.filter { $0.operation == .read } + [Self.selection]
-        try clusters[0].create(10, .selection)
-        let before = try reads.map { try measure($0, [clusters[0]], among: clusters)[0].rate }
-        tellProgress("7,000 Pods and 13,000 ConfigMaps…")
         for cluster in clusters {
-            try cluster.create(6_500, .pod)
-            try cluster.create(13_000, .configMap)
+            try cluster.makeListed()
+            try cluster.makeCrowd()
         }
         let late = try clusters.map { try $0.residentBytes }
         table.append(
             fifth("    with 7,000 Pods and 13,000 ConfigMaps", .bytes, late, recorded: 1_259e6))
-        for (line, alone) in zip(reads, before) {
-            let rate = try measure(line, [clusters[0]], among: clusters)[0].rate
+    }
+
+    /// Reads in a cluster that holds many other objects, in turns with one that does not.
+    private func measureCrowd(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
+        for cluster in clusters {
+            try cluster.makeListed()
+            try cluster.create(10, .selection)
+        }
+        try clusters[0].makeCrowd()
+        for line in Self.lines.filter({ $0.operation == .read }) + [Self.selection] {
+            let found = try measure(line, clusters)
             // Two runs of the same differ by up to a fifth.
             table.append(
-                Figure("among those: \(line.name)", .perSecond, rate, bound: .atLeast(alone * 0.8)))
+                Figure(
+                    "among those, of the rate without: \(line.name)", .ratio,
+                    found[0].rate / found[1].rate, bound: .atLeast(0.8)))
         }
     }
 
@@ -182,18 +190,18 @@ package struct APIBench: Sendable {
                 bound: .atMost(200e6)))
     }
 
-    private func measureVoters(
-        _ clusters: [BenchCluster], beside rates: [Double], _ table: inout FigureTable
-    ) throws {
-        try clusters[0].makeListed()
-        for (line, alone) in zip(Self.lines, rates) {
-            let found = try measure(line, clusters)[0]
+    /// Three voters in turns with one. None is paused, since three would elect anew afterwards.
+    private func measureVoters(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
+        for cluster in clusters { try cluster.makeListed() }
+        for line in Self.lines {
+            let found = try measure(line, clusters, isPausing: false)
+            table.append(Figure("three voters: \(line.name)", .perSecond, found[0].rate))
             table.append(
                 Figure(
-                    "three voters: \(line.name)", .perSecond, found.rate,
-                    bound: .atLeast(alone * 2 / 3)))
+                    "    of the rate of one voter", .ratio, found[0].rate / found[1].rate,
+                    bound: .atLeast(2.0 / 3)))
             table.append(
-                Figure("    processor of the servers, each", .microseconds, found.processor))
+                Figure("    processor of the servers, each", .microseconds, found[0].processor))
         }
     }
 
@@ -205,14 +213,16 @@ package struct APIBench: Sendable {
 
     /// The medians of rounds in which the clusters take turns, while all others are paused.
     private func measure(
-        _ line: Line, _ clusters: [BenchCluster], among all: [BenchCluster]? = nil
+        _ line: Line, _ clusters: [BenchCluster], isPausing: Bool = true
     ) throws -> [Finding] {
         tellProgress("\(line.name)…")
-        let everybody = (all ?? clusters).map(\.servers)
+        let everybody = clusters.map(\.servers)
         defer { for servers in everybody { servers.setPaused(false) } }
         let rounds = try (0..<(isQuick ? 3 : 5)).map { _ in
             try clusters.map { cluster in
-                if everybody.count > 1 { for servers in everybody { servers.setPaused(true) } }
+                if isPausing, everybody.count > 1 {
+                    for servers in everybody { servers.setPaused(true) }
+                }
                 cluster.servers.setPaused(false)
                 return try load(line, cluster)
             }
@@ -269,6 +279,12 @@ private struct BenchCluster {
     func makeListed() throws {
         try create(1, .namespace)
         try create(500, .podList)
+    }
+
+    func makeCrowd() throws {
+        tellProgress("7,000 Pods and 13,000 ConfigMaps…")
+        try create(6_500, .pod)
+        try create(13_000, .configMap)
     }
 
     func create(_ count: Int, _ subject: LoadSettings.Subject) throws {

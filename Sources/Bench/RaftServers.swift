@@ -25,14 +25,17 @@ extension RaftServers {
 struct PodmeshServers: RaftServers {
     let processes: [ChildProcess]
     private let folder: String
+    private let founder: Int
 
     private static let apiPort = 6443
     private static let raftPort = 7947
 
-    init(count: Int, network: BenchNetwork, folder: String) async throws {
+    /// - Parameter founder: the number of the first of its machines in the network.
+    init(count: Int, from founder: Int = 0, network: BenchNetwork, folder: String) async throws {
         self.folder = folder
-        let program = try ChildProcess.ownProgram()
-        for number in 0..<count { try Self.configure(number, voters: count, folder) }
+        self.founder = founder
+        let (program, machines) = (try ChildProcess.ownProgram(), founder..<founder + count)
+        for number in machines { try Self.configure(number, voters: count, folder) }
         let config = { "\(folder)/\($0 as Int)/config.yaml" }
         func run(_ number: Int, _ arguments: [String]) throws -> String {
             let command = network.command(number, program, arguments)
@@ -44,23 +47,27 @@ struct PodmeshServers: RaftServers {
                 command.program, command.arguments, log: "\(folder)/\(number)/console.log")
         }
         let output = try run(
-            0, ["init", "--config", config(0), "--kubeconfig", "\(folder)/kubeconfig"])
+            founder,
+            [
+                "init", "--config", config(founder), "--kubeconfig",
+                "\(folder)/\(founder)/kubeconfig",
+            ])
         guard let token = output.split(separator: "\n").last(where: { $0.contains("@") }) else {
             throw BenchError("podmesh init printed no token: \(output)")
         }
-        var processes = [try start(0)]
-        try await Self.wait(for: config(0), in: folder) { $0.contains("\"role\":\"leader\"") }
-        for number in 1..<max(1, count) {
+        var processes = [try start(founder)]
+        try await Self.wait(for: config(founder), in: folder) { $0.contains("\"role\":\"leader\"") }
+        for number in machines.dropFirst() {
             _ = try run(
                 number,
                 [
-                    "join", "--config", config(number), "--server", BenchNetwork.address(0),
+                    "join", "--config", config(number), "--server", BenchNetwork.address(founder),
                     "--token", String(token),
                 ])
             processes.append(try start(number))
         }
-        let voters = (0..<count).map { "\"machine-\($0)\"" }
-        try await Self.wait(for: config(0), in: folder) { status in
+        let voters = machines.map { "\"machine-\($0)\"" }
+        try await Self.wait(for: config(founder), in: folder) { status in
             status.split(separator: "[").contains { list in
                 voters.allSatisfy { list.prefix { $0 != "]" }.contains($0) }
             }
@@ -71,14 +78,14 @@ struct PodmeshServers: RaftServers {
     func settings(
         _ server: LoadSettings.Server, _ operation: LoadSettings.Operation
     ) throws -> LoadSettings {
-        let data = "\(folder)/0/data"
+        let data = "\(folder)/\(founder)/data"
         var settings = LoadSettings(
-            server: server, operation: operation, host: BenchNetwork.address(0),
+            server: server, operation: operation, host: BenchNetwork.address(founder),
             port: server == .kubernetes ? Self.apiPort : Self.raftPort)
         settings.identity =
             try server == .store
             ? ClientIdentity(dataDirectory: data)
-            : ClientIdentity(kubeconfig: "\(folder)/kubeconfig", dataDirectory: data)
+            : ClientIdentity(kubeconfig: "\(folder)/\(founder)/kubeconfig", dataDirectory: data)
         return settings
     }
 
