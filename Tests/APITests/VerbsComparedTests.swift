@@ -1,5 +1,6 @@
 import API
 import JSON
+import Store
 import Testing
 
 /// Answers that once differed from those of a real kube-apiserver, which the script `compare` asks.
@@ -24,6 +25,69 @@ import Testing
         _ = try make("\(Self.core)/configmaps", "{}")
         let item = try harness.expect(method, "\(Self.core)/configmaps", code: 200)["items"]?[0]
         #expect(item?.object?.map(\.name) == ["metadata"])
+    }
+
+    /// The Python client raises an error for a required field that is missing.
+    @Test mutating func `a status has the zeros that Go writes`() throws {
+        let (path, patch) = ("\(Self.core)/pods", "application/merge-patch+json")
+        _ = try make(path, #"{"spec":{"containers":[{"name":"a","image":"a"}]}}"#)
+        let pod = try harness.expect(
+            .patch, "\(path)/a/status", ["status": ["containerStatuses": [["name": "a"]]]],
+            code: 200, contentType: patch)
+        #expect(
+            pod["status"]?["containerStatuses"]?[0] == [
+                "name": "a", "image": "", "imageID": "", "ready": false, "restartCount": 0,
+                "state": [:], "lastState": [:],
+            ])
+    }
+
+    @Test mutating func `an object that is older than defaults and rules can be changed`() throws {
+        let path = "/apis/apps/v1/namespaces/default/statefulsets"
+        var stored = try make(
+            path,
+            #"""
+            {"spec":{"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":
+             {"a":"b"}},"spec":{"containers":[{"name":"a","image":"a"}]}}}}
+            """#)
+        let policy = ["spec", "template", "spec", "securityContext", "fsGroupChangePolicy"]
+        stored[path: ["metadata", "resourceVersion"]] = nil
+        stored[path: ["spec", "serviceName"]] = nil
+        stored[path: policy] = ""
+        let key = Key(group: "apps", resource: "statefulsets", namespace: "default", name: "a")
+        try harness.put(stored, at: key)
+        stored[path: ["metadata", "labels"]] = ["new": "label"]
+        let changed = try harness.expect(.put, "\(path)/a", stored, code: 200)
+        #expect(changed["metadata"]?["generation"] == 1)
+        stored[path: policy] = "Never"
+        try harness.expect(.put, "\(path)/a", stored, code: 422)
+    }
+
+    @Test mutating func `a typo in the schema of a definition is named`() throws {
+        let schema: JSON = [
+            "type": "object", "nullable": false,
+            "properties": ["a": ["type": "array", "items": ["type": "string", "minLenght": 1]]],
+        ]
+        let definition: JSON = [
+            "metadata": ["name": "odds.a.example"],
+            "spec": [
+                "group": "a.example", "scope": "Cluster",
+                "names": ["plural": "odds", "kind": "Odd"],
+                "versions": [
+                    ["name": "v1", "storage": true, "schema": ["openAPIV3Schema": schema]]
+                ],
+            ],
+        ]
+        let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+        let refusal = try harness.expect(
+            .post, path + "?fieldValidation=Strict", definition, code: 400)
+        let field = "spec.versions[0].schema.openAPIV3Schema.properties.a.items.minLenght"
+        #expect(refusal["message"]?.string?.hasSuffix("unknown field \"\(field)\"") == true)
+        let made = try harness.expect(.post, path, definition, code: 201)
+        #expect(
+            made["spec"]?["versions"]?[0]?["schema"]?["openAPIV3Schema"] == [
+                "type": "object",
+                "properties": ["a": ["type": "array", "items": ["type": "string"]]],
+            ])
     }
 
     @Test mutating func `the maker owns neither the spec nor what the server chose`() throws {

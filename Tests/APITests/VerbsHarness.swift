@@ -83,10 +83,21 @@ struct VerbsHarness {
     }
 
     mutating func apply(_ commit: Commit) throws -> TransactionResult {
+        try apply(commit.operations, if: commit.preconditions)
+    }
+
+    /// Stores a document past the API, as an older version of it may have.
+    mutating func put(_ document: JSON, at key: Key) throws {
+        _ = try apply([.put(key, document.bytes)], if: [])
+    }
+
+    private mutating func apply(
+        _ operations: [Operation], if preconditions: [Precondition]
+    ) throws -> TransactionResult {
         sequence += 1
         let transaction = Transaction(
             id: CommandID(origin: try #require(origin), epoch: 1, sequence: sequence),
-            preconditions: commit.preconditions, operations: commit.operations)
+            preconditions: preconditions, operations: operations)
         return store.apply(transaction.encode(), index: sequence).result
     }
 

@@ -116,12 +116,9 @@ extension Evaluation {
             address = try claimAddress(wanted, of: document, &writes)
         }
         document[path: ["spec", "clusterIP"]] = .string(address)
-        document[path: ["spec", "clusterIPs"]] = [.string(address)]
-        if document["spec"]?["ipFamilies"] == nil {
-            document[path: ["spec", "ipFamilies"]] = ["IPv4"]
-        }
-        if document["spec"]?["ipFamilyPolicy"] == nil {
-            document[path: ["spec", "ipFamilyPolicy"]] = "SingleStack"
+        // A list that says something else is left to validation.
+        if document["spec"]?["clusterIPs"] == nil {
+            document[path: ["spec", "clusterIPs"]] = [.string(address)]
         }
     }
 

@@ -22,7 +22,8 @@ extension ResourceDefinition {
             validate: DefinitionRules.validate,
             validateNewMetadata: DefinitionRules.validateNewMetadata,
             validateNew: DefinitionRules.validateNew,
-            validateUpdate: DefinitionRules.validateUpdate, cells: RoleTable.roleCells))
+            validateUpdate: DefinitionRules.validateUpdate,
+            validateStatus: DefinitionRules.validateStatus, cells: RoleTable.roleCells))
 }
 
 extension DefinitionRules {
@@ -35,6 +36,7 @@ extension DefinitionRules {
             }
             if (spec["conversion"] ?? .null).isNull { spec["conversion"] = ["strategy": "None"] }
         }
+        if document["status"]?["storedVersions"] == nil { noteStorageVersion(&document) }
     }
 
     /// Documents may be kept in a version until somebody has written all of them again and takes it

@@ -43,7 +43,7 @@ enum DefinitionRules {
                 v.at("preserveUnknownFields") {
                     $0.invalid(
                         true,
-                        "cannot set to true, set x-preserve-unknown-fields to true in "
+                        "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in "
                             + "spec.versions[*].schema instead")
                 }
             }
@@ -82,14 +82,7 @@ enum DefinitionRules {
 
     private static func validateNames(_ names: JSON, _ v: inout Validation) {
         for name in ["plural", "singular"] { validateLabel(names[name], name, &v) }
-        for name in ["kind", "listKind"] {
-            let text = names.text(name)
-            guard !text.isEmpty, let fault = labelFault(of: text.lowercased()) else { continue }
-            v.at(name) {
-                $0.invalid(
-                    .string(text), "may have mixed case, but should otherwise match: \(fault)")
-            }
-        }
+        for name in ["kind", "listKind"] { validateKind(name, of: names, &v) }
         for name in ["shortNames", "categories"] {
             v.each(name, of: names) { v, text in
                 if let fault = labelFault(of: text.string ?? "") { v.invalid(text, fault) }
@@ -99,6 +92,15 @@ enum DefinitionRules {
             v.at("listKind") {
                 $0.invalid(names["listKind"], "kind and listKind may not be the same")
             }
+        }
+    }
+
+    /// Judges a member that names a kind; one that is missing is another fault.
+    static func validateKind(_ name: String, of owner: JSON, _ v: inout Validation) {
+        let text = owner.text(name)
+        guard !text.isEmpty, let fault = labelFault(of: text.lowercased()) else { return }
+        v.at(name) {
+            $0.invalid(.string(text), "may have mixed case, but should otherwise match: \(fault)")
         }
     }
 
@@ -136,7 +138,7 @@ enum DefinitionRules {
             guard let scale = version["subresources"]?["scale"], !scale.isNull else { return }
             v.at("scale") { validateScale(scale, &$0) }
         }
-        if !version.text("deprecationWarning").isEmpty, !version.flag("deprecated") {
+        if version["deprecationWarning"] != nil, !version.flag("deprecated") {
             v.at("deprecationWarning") {
                 $0.invalid(
                     version["deprecationWarning"], "can only be set for deprecated versions")
@@ -194,6 +196,11 @@ enum DefinitionRules {
             v.at(path) { $0.invalid(document[path: path], "field is immutable") }
         }
         if document["spec"] != old["spec"] { validateNew(document, &v) }
+    }
+
+    @Sendable static func validateStatus(_ document: JSON, _ old: JSON, _ v: inout Validation) {
+        let names = document["status"]?["acceptedNames"] ?? [:]
+        v.at(["status", "acceptedNames"]) { validateNames(names, &$0) }
     }
 
     /// A version goes only when nothing is kept in it any more.

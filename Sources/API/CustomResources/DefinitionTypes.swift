@@ -9,8 +9,8 @@ enum ApiextensionsV1 {
         package, "CustomResourceDefinition", "Adds a resource to the API."
     ) {
         MetaV1.header
-        Field("spec", spec, "The resource.", required: true)
-        Field("status", status, "What became of the definition.")
+        Field("spec", spec, "The resource.", required: true, default: [:])
+        Field("status", status, "What became of the definition.", default: [:])
     }
 
     private static let spec = ObjectSchema(
@@ -18,7 +18,7 @@ enum ApiextensionsV1 {
     ) {
         Field("conversion", conversion, "How documents of one version become those of another.")
         Field("group", .string, "The API group; a domain.", required: true)
-        Field("names", names, "What the resource is called.", required: true)
+        Field("names", names, "What the resource is called.", required: true, default: [:])
         Field(
             "preserveUnknownFields", .boolean,
             "Older form of x-kubernetes-preserve-unknown-fields; must be false.")
@@ -61,7 +61,7 @@ enum ApiextensionsV1 {
     private static let validation = ObjectSchema(
         package, "CustomResourceValidation", "What documents must look like."
     ) {
-        Field("openAPIV3Schema", .any, "A structural schema of OpenAPI v3.")
+        Field("openAPIV3Schema", .userSchema(.alone), "A structural schema of OpenAPI v3.")
     }
 
     private static let column = ObjectSchema(
@@ -145,7 +145,7 @@ enum ApiextensionsV1 {
     private static let status = ObjectSchema(
         package, "CustomResourceDefinitionStatus", "What became of a definition."
     ) {
-        Field("acceptedNames", names, "The names by which the resource is served.")
+        Field("acceptedNames", names, "The names by which the resource is served.", default: [:])
         Field("conditions", .list(condition, by: "type"), "What is true of the definition.")
         Field("observedGeneration", .int64, "The generation that the status tells of.")
         Field("storedVersions", .strings, "The versions in which documents were ever kept.")

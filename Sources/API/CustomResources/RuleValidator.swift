@@ -79,7 +79,6 @@ private struct RuleValidator {
     private mutating func validate(_ subject: Subject, _ tree: RuleTree) {
         guard !subject.value.isNull, !subject.isUnchanged || tree.isAboutChange else { return }
         if !tree.rules.isEmpty { check(subject, tree.rules) }
-        for inner in tree.allOf { validate(subject, inner) }
         switch subject.value {
         case .object(let members): validate(members, of: subject, tree)
         case .array(let elements): validate(elements, of: subject, tree)

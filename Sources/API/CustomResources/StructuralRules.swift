@@ -20,6 +20,7 @@ enum StructuralRules {
         "id", "additionalItems", "patternProperties", "definitions", "dependencies", "$ref",
     ]
 
+    private static let junctors = ["allOf", "anyOf", "oneOf"]
     private static let preserves = "x-kubernetes-preserve-unknown-fields"
     private static let isIntOrString = "x-kubernetes-int-or-string"
     private static let isEmbedded = "x-kubernetes-embedded-resource"
@@ -27,7 +28,8 @@ enum StructuralRules {
     static func validate(_ schema: JSON, _ level: Level, _ v: inout Validation) {
         validateType(of: schema, level, &v)
         validateFeatures(of: schema, &v)
-        validateLists(schema, &v)
+        validateMerging(of: schema, &v)
+        if level == .root { validateRoot(schema, &v) }
         validateExpressions(of: schema, isDocument: level == .root, &v)
         if schema.text("type") == "array", schema["items"] == nil {
             v.at("items") { $0.required("must be specified") }
@@ -67,6 +69,11 @@ enum StructuralRules {
                     .string(type), ["array", "boolean", "integer", "number", "object", "string"])
             }
         }
+        if schema.flag(isEmbedded), !schema.flag(preserves), schema["properties"] == nil {
+            v.at("properties") {
+                $0.required("must not be empty if \(isEmbedded) is true without \(preserves)")
+            }
+        }
         guard schema.flag(isIntOrString) else { return }
         for name in [preserves, isEmbedded] where schema.flag(name) {
             v.at(name) {
@@ -78,6 +85,10 @@ enum StructuralRules {
     private static func validateFeatures(of schema: JSON, _ v: inout Validation) {
         for name in schema.present(of: unsupported) {
             v.at(name) { $0.forbidden("\(name) is not supported") }
+        }
+        if schema["$schema"] != nil { v.invalid("", "OpenAPIV3Schema 'schema' is not supported") }
+        if schema[preserves] == false {
+            v.at(preserves) { $0.invalid(false, "must be true or undefined") }
         }
         if schema.flag("uniqueItems") {
             v.at("uniqueItems") {
@@ -118,41 +129,38 @@ enum StructuralRules {
         }
     }
 
-    private static func validateLists(_ schema: JSON, _ v: inout Validation) {
-        let type = schema.text("x-kubernetes-list-type")
-        let keys = schema.list("x-kubernetes-list-map-keys").compactMap(\.string)
-        guard !type.isEmpty else { return }
-        if !["atomic", "map", "set"].contains(type) {
-            v.at("x-kubernetes-list-type") {
-                $0.notSupported(.string(type), ["atomic", "map", "set"])
-            }
+    private static func validateRoot(_ schema: JSON, _ v: inout Validation) {
+        if schema.flag("nullable") {
+            v.at("nullable") { $0.forbidden("nullable cannot be true at the root") }
         }
-        guard type == "map" else { return }
-        if keys.isEmpty {
-            v.at("x-kubernetes-list-map-keys") {
-                $0.required("must not be empty if x-kubernetes-list-type is map")
-            }
+        validateJudged(by: schema, at: v.field, areDeclaredIn: schema, &v)
+    }
+
+    /// What `anyOf` and its like judge must be declared beside them, or it is pruned before.
+    /// Kubernetes looks at those of the root alone. The walk stands at the declaration.
+    private static func validateJudged(
+        by judge: JSON, at place: String, areDeclaredIn schema: JSON, _ v: inout Validation
+    ) {
+        var nested = judge["not"].map { [($0, "\(place).not")] } ?? []
+        for name in junctors {
+            nested += judge.list(name).enumerated().map { ($1, "\(place).\(name)[\($0)]") }
         }
-        let items = schema["items"] ?? [:]
-        for key in keys {
-            let property = items["properties"]?[key]
-            guard let property else {
-                v.at("x-kubernetes-list-map-keys") {
-                    $0.invalid(
-                        .array(keys.map(JSON.string)),
-                        "entries must all be names of item properties")
-                }
-                continue
-            }
-            guard property["default"] == nil, !items.list("required").contains(.string(key))
-            else { continue }
-            v.at(["items", "properties"]) { v in
-                v.at(key: key) { v in
-                    v.at("default") {
-                        $0.required(
-                            "this property is in x-kubernetes-list-map-keys, so it must have a "
-                                + "default or be a required property")
-                    }
+        for (judge, place) in nested { validate(judge, at: place, beside: schema, &v) }
+    }
+
+    private static func validate(
+        _ judge: JSON, at place: String, beside schema: JSON?, _ v: inout Validation
+    ) {
+        guard let schema else { return v.required("because it is defined in \(place)") }
+        validateJudged(by: judge, at: place, areDeclaredIn: schema, &v)
+        if let items = judge["items"] {
+            v.at("items") { validate(items, at: "\(place).items", beside: schema["items"], &$0) }
+        }
+        v.at("properties") { v in
+            for (name, property) in (judge["properties"] ?? [:]).members {
+                let declared = schema["properties"]?[name] ?? schema["additionalProperties"]
+                v.at(key: name) {
+                    validate(property, at: "\(place).properties[\(name)]", beside: declared, &$0)
                 }
             }
         }
@@ -161,7 +169,7 @@ enum StructuralRules {
     /// What stands in `anyOf` and its like may judge values, but not say what they are. The one
     /// exception is how a number or a string was written before there was a word for it.
     private static func validateJunctors(of schema: JSON, _ v: inout Validation) {
-        for name in ["allOf", "anyOf", "oneOf"] {
+        for name in junctors {
             v.each(name, of: schema) { v, nested in
                 validateNested(nested, mayHaveType: schema.flag(isIntOrString), &v)
             }
@@ -174,10 +182,12 @@ enum StructuralRules {
     private static func validateNested(
         _ schema: JSON, mayHaveType: Bool, _ v: inout Validation
     ) {
-        if !schema.text("type").isEmpty, !mayHaveType {
-            v.at("type") { $0.forbidden("must be empty to be structural") }
+        validateFeatures(of: schema, &v)
+        let words = ["type", "title", "description", listKeys, "x-kubernetes-validations"]
+        for name in schema.present(of: words) where name != "type" || !mayHaveType {
+            v.at(name) { $0.forbidden("must be empty to be structural") }
         }
-        for name in schema.present(of: ["additionalProperties", "default"]) {
+        for name in schema.present(of: ["additionalProperties", "default", listType, mapType]) {
             v.at(name) { $0.forbidden("must be undefined to be structural") }
         }
         for name in ["nullable", preserves, isEmbedded, isIntOrString] where schema.flag(name) {
@@ -191,7 +201,7 @@ enum StructuralRules {
                 v.at(key: name) { validateNested(property, mayHaveType: false, &$0) }
             }
         }
-        for name in ["allOf", "anyOf", "oneOf"] {
+        for name in junctors {
             v.each(name, of: schema) { validateNested($1, mayHaveType: mayHaveType, &$0) }
         }
         if let nested = schema["not"], nested.object != nil {

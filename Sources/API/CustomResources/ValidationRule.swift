@@ -54,7 +54,6 @@ final class RuleTree: Sendable {
     let properties: [String: RuleTree]
     let additional: RuleTree?
     let items: RuleTree?
-    let allOf: [RuleTree]
     /// By what the elements of a list are known again; nil where they are not.
     let listKeys: ListKeys?
     /// Whether a rule here or below compares with what was before.
@@ -70,11 +69,10 @@ final class RuleTree: Sendable {
         self.properties = properties
         additional = schema["additionalProperties"].flatMap(RuleTree.init)
         items = schema["items"].flatMap(RuleTree.init)
-        allOf = schema.list("allOf").compactMap(RuleTree.init)
         let isMap = schema.text("x-kubernetes-list-type") == "map"
         listKeys =
             isMap ? ListKeys(.map(keys: schema["x-kubernetes-list-map-keys"].strings)) : nil
-        let inner = allOf + properties.values + [additional, items].compactMap { $0 }
+        let inner = properties.values + [additional, items].compactMap { $0 }
         isAboutChange =
             rules.contains(where: \.isAboutChange) || inner.contains(where: \.isAboutChange)
         guard !rules.isEmpty || !inner.isEmpty else { return nil }

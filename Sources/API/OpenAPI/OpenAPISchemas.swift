@@ -155,6 +155,12 @@ struct OpenAPISchemas {
         case .intOrString: return addScalar(.util, "IntOrString")
         case .time(let isMicro): return addScalar(.meta, isMicro ? "MicroTime" : "Time")
         case .any: return addScalar(.meta, "FieldsV1")
+        case .userSchema(let form):
+            add(ApiextensionsV1.userSchema)
+            let name = APIPackage.apiextensions.definitionPrefix + form.rawValue
+            // A value of two possible types has no type in Kubernetes' documents either.
+            if form != .alone { definitions[name] = ["description": "A schema, or its stand-in."] }
+            return reference(name)
         }
     }
 

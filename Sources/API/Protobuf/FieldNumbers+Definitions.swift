@@ -40,8 +40,7 @@ extension MessageNumbers {
             ["specReplicasPath": 1, "statusReplicasPath": 2, "labelSelectorPath": .kept(3)])
         MessageNumbers(.apiextensions, "CustomResourceSubresourceStatus", [:])
         MessageNumbers(.apiextensions, "CustomResourceSubresources", ["status": 1, "scale": 2])
-        MessageNumbers(
-            .apiextensions, "CustomResourceValidation", ["openAPIV3Schema": .schema(1)])
+        MessageNumbers(.apiextensions, "CustomResourceValidation", ["openAPIV3Schema": 1])
         MessageNumbers(.apiextensions, "SelectableField", ["jsonPath": 1])
         MessageNumbers(
             .apiextensions, "ServiceReference",
@@ -50,5 +49,33 @@ extension MessageNumbers {
             .apiextensions, "WebhookClientConfig", ["service": 1, "caBundle": 2, "url": .kept(3)])
         MessageNumbers(
             .apiextensions, "WebhookConversion", ["clientConfig": 2, "conversionReviewVersions": 3])
+    }
+
+    /// Those of the schemas in a definition.
+    @MessageListBuilder static var userSchemas: [MessageNumbers] {
+        MessageNumbers(.apiextensions, "ExternalDocumentation", ["description": 1, "url": 2])
+        MessageNumbers(
+            .apiextensions, "JSONSchemaProps",
+            [
+                "id": 1, "$schema": 2, "$ref": .kept(3), "description": 4, "type": 5, "format": 6,
+                "title": 7, "default": 8, "maximum": .kept(9), "exclusiveMaximum": 10,
+                "minimum": .kept(11), "exclusiveMinimum": 12, "maxLength": .kept(13),
+                "minLength": .kept(14), "pattern": 15, "maxItems": .kept(16), "minItems": .kept(17),
+                "uniqueItems": 18, "multipleOf": .kept(19), "enum": 20, "maxProperties": .kept(21),
+                "minProperties": .kept(22), "required": 23, "items": 24, "allOf": 25, "oneOf": 26,
+                "anyOf": 27, "not": 28, "properties": 29, "additionalProperties": 30,
+                "patternProperties": 31, "dependencies": 32, "additionalItems": 33,
+                "definitions": 34, "externalDocs": 35, "example": 36, "nullable": 37,
+                "x-kubernetes-preserve-unknown-fields": .kept(38),
+                "x-kubernetes-embedded-resource": 39, "x-kubernetes-int-or-string": 40,
+                "x-kubernetes-list-map-keys": 41, "x-kubernetes-list-type": .kept(42),
+                "x-kubernetes-map-type": .kept(43), "x-kubernetes-validations": 44,
+            ])
+        MessageNumbers(
+            .apiextensions, "ValidationRule",
+            [
+                "rule": 1, "message": 2, "messageExpression": 3, "reason": .kept(4), "fieldPath": 5,
+                "optionalOldSelf": .kept(6),
+            ])
     }
 }

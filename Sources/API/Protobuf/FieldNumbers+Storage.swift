@@ -30,6 +30,9 @@ extension MessageNumbers {
                 "maximumVolumeSize": 5,
             ])
         MessageNumbers(
+            .core, "FlexPersistentVolumeSource",
+            ["driver": 1, "fsType": 2, "secretRef": 3, "readOnly": 4, "options": 5])
+        MessageNumbers(
             .core, "ISCSIPersistentVolumeSource",
             [
                 "targetPortal": 1, "iqn": 2, "lun": 3, "iscsiInterface": 4, "fsType": 5,
@@ -56,7 +59,10 @@ extension MessageNumbers {
             ])
         MessageNumbers(
             .core, "PersistentVolumeSource",
-            ["hostPath": 3, "nfs": 5, "iscsi": 7, "fc": 10, "local": 20, "csi": 22])
+            [
+                "hostPath": 3, "nfs": 5, "iscsi": 7, "fc": 10, "flexVolume": 12, "local": 20,
+                "csi": 22,
+            ])
         MessageNumbers(
             .core, "PersistentVolumeSpec",
             [

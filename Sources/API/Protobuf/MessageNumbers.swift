@@ -38,8 +38,19 @@ package struct MessageNumbers: Sendable {
         entries.values.contains { entry in
             switch entry.number {
             case .plain: entry.name == name
-            case .kept, .schema: false
+            case .kept: false
             case .embedded(_, let inner): embedded(inner)?.omitsZero(name) ?? false
+            }
+        }
+    }
+
+    /// Whether a field is marked as ``FieldNumber/kept(_:)``.
+    func keepsZero(_ name: String) -> Bool {
+        entries.values.contains { entry in
+            switch entry.number {
+            case .kept: entry.name == name
+            case .plain: false
+            case .embedded(_, let inner): embedded(inner)?.keepsZero(name) ?? false
             }
         }
     }
@@ -62,7 +73,7 @@ package struct MessageNumbers: Sendable {
         var all: [String: MessageNumbers] = [:]
         let messages = [
             meta, core, pods, podStatus, volumes, groups, workloads, storage, networking, policies,
-            flowControl, events, webhooks, admissionPolicies, definitions, aggregation,
+            flowControl, events, webhooks, admissionPolicies, definitions, userSchemas, aggregation,
         ]
         for message in messages.joined() {
             all[message.definitionName] = message
@@ -81,15 +92,12 @@ enum FieldNumber: Sendable, ExpressibleByIntegerLiteral {
     case kept(UInt32)
     /// A message of that name whose fields stand in the owner's JSON object (Go's embedding).
     case embedded(UInt32, String)
-    /// A schema of values (`JSONSchemaProps`); see ``ProtobufSchema``.
-    case schema(UInt32)
 
     init(integerLiteral value: UInt32) { self = .plain(value) }
 
     var number: UInt32 {
         switch self {
-        case .plain(let number), .kept(let number), .embedded(let number, _), .schema(let number):
-            number
+        case .plain(let number), .kept(let number), .embedded(let number, _): number
         }
     }
 }

@@ -92,14 +92,11 @@ struct ProtobufDecoder {
     private func scalar(
         _ part: ProtobufField, _ entry: MessageNumbers.Entry, _ field: Field, depth: Int
     ) throws(DecodeError) -> JSON? {
-        if case .schema = entry.number {
-            return try ProtobufSchema.json(part.bytes, depth: depth + 1)
-        }
         let value = try value(part, field.schema, depth: depth)
         if field.isRequired { return value }
         if case .kept = entry.number { return value }
         switch (field.schema, value) {
-        case (.intOrString, _), (.quantity, _), (.any, _): return value
+        case (.intOrString, _), (.quantity, _), (.any, _), (.userSchema, _): return value
         case (_, .string("")?), (_, .integer(0)?), (_, .bool(false)?), (_, .number(0)?): return nil
         default: return value
         }
@@ -168,6 +165,28 @@ struct ProtobufDecoder {
         case .intOrString: return try ProtobufValues.intOrString(part.bytes)
         case .time(let isMicro): return try ProtobufValues.time(part.bytes, isMicro: isMicro)
         case .any: return try ProtobufValues.json(part.bytes)
+        case .userSchema(let form): return try userSchema(part, form, depth: depth)
         }
+    }
+
+    /// A schema that stands in place of something else is one field of a message of two.
+    private func userSchema(
+        _ message: ProtobufField, _ form: UserSchemaForm, depth: Int
+    ) throws(DecodeError) -> JSON? {
+        let schema = Schema.object(ApiextensionsV1.userSchema)
+        guard form != .alone else { return try value(message, schema, depth: depth) }
+        var others: [JSON] = []
+        var reader = ProtobufReader(try message.bytes)
+        while let part = try reader.next() {
+            switch (form, part.number) {
+            case (.orFlag, 2), (.orSchemas, 1), (.orNames, 1):
+                return try value(part, schema, depth: depth)
+            case (.orFlag, 1): try append(part, .boolean, to: &others, depth: depth)
+            case (.orSchemas, 2): try append(part, schema, to: &others, depth: depth)
+            case (.orNames, 2): try append(part, .string, to: &others, depth: depth)
+            default: continue
+            }
+        }
+        return form == .orFlag ? others.last ?? false : .array(others)
     }
 }

@@ -8,7 +8,9 @@ enum ProtobufValues {
         guard case .fixed(let bits) = part.value, Double(bitPattern: bits).isFinite else {
             throw DecodeError(expected: "a number in field \(part.number)", offset: part.offset)
         }
-        return .number(Double(bitPattern: bits))
+        // Go writes a whole number without a fraction.
+        let number = Double(bitPattern: bits)
+        return Int64(exactly: number).map(JSON.integer) ?? .number(number)
     }
 
     /// `resource.Quantity`: its text in field 1.

@@ -52,9 +52,7 @@ enum APIServiceRules {
                     v.required("only v1 may have an empty group and it better be legacy kube")
                 }
                 guard !group.isEmpty else { return }
-                for fault in StringFormat.dnsSubdomain.faults(of: group) {
-                    v.invalid(.string(group), fault)
-                }
+                v.check(group, is: .dnsSubdomain)
             }
             v.at("version") { v in
                 if let fault = DefinitionRules.labelFault(of: version) {

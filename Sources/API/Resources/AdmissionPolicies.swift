@@ -17,6 +17,7 @@ extension ResourceDefinition {
             prepareForCreate: { $0["status"] = ["observedGeneration": 1] },
             prepareForUpdate: AdmissionPolicyRules.prepareForUpdate,
             metadataKeptByStatus: MetaV1.clientFields, validate: AdmissionPolicyRules.validate,
+            validateStatus: StatusRules.validatePolicy,
             warnings: { document, _ in AdmissionPolicyRules.warnings(document) },
             cells: { document, now in
                 [
@@ -115,10 +116,16 @@ enum AdmissionPolicyRules {
     private static func validateKind(_ kind: JSON, _ v: inout Validation) {
         let version = kind.text("apiVersion")
         let parts = version.split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.count > 2 else { return }
-        v.at("apiVersion") {
-            $0.invalid(.string(version), "unexpected GroupVersion string: \(version)")
+        v.at("apiVersion") { v in
+            if parts.count > 2 {
+                v.invalid(.string(version), "unexpected GroupVersion string: \(version)")
+            } else if let last = parts.last, !version.isEmpty,
+                let fault = DefinitionRules.labelFault(of: String(last))
+            {
+                v.invalid(.string(String(last)), fault)
+            }
         }
+        DefinitionRules.validateKind("kind", of: kind, &v)
     }
 
     private static func validateWrites(_ writes: JSON, _ v: inout Validation) {
@@ -131,9 +138,7 @@ enum AdmissionPolicyRules {
             v.each(name, of: writes) { v, rule in
                 var names: Set<String> = []
                 v.each("resourceNames", of: rule) { v, name in
-                    for fault in StringFormat.pathSegment.faults(of: name.string ?? "") {
-                        v.invalid(name, fault)
-                    }
+                    v.check(name.string ?? "", is: .pathSegment)
                     if !names.insert(name.string ?? "").inserted { v.duplicate(name) }
                 }
                 WebhookRules.validateRule(rule, &v)
@@ -236,9 +241,7 @@ enum AdmissionPolicyRules {
         let both = "name and selector are mutually exclusive"
         if !name.isEmpty {
             v.at("name") { v in
-                for fault in StringFormat.pathSegment.faults(of: name) {
-                    v.invalid(.string(name), fault)
-                }
+                v.check(name, is: .pathSegment)
                 if reference["selector"] != nil { v.forbidden(both) }
             }
         }

@@ -37,9 +37,13 @@ enum AutoscalerRules {
     @Sendable static func validateNew(_ document: JSON, _ v: inout Validation) {
         let target = document["spec"]?["scaleTargetRef"] ?? [:]
         let version = target.text("apiVersion")
-        guard !version.contains("/"), target.text("kind") != "ReplicationController" else { return }
-        v.at(["spec", "scaleTargetRef", "apiVersion"]) {
-            $0.invalid(.string(version), "apiVersion must specify API group")
+        let slashes = version.utf8.count { $0 == UInt8(ascii: "/") }
+        v.at(["spec", "scaleTargetRef", "apiVersion"]) { v in
+            if slashes > 1 {
+                v.invalid(.string(version), "unexpected GroupVersion string: \(version)")
+            } else if slashes == 0, target.text("kind") != "ReplicationController" {
+                v.invalid(.string(version), "apiVersion must specify API group")
+            }
         }
     }
 
@@ -61,8 +65,8 @@ enum AutoscalerRules {
                 v.invalid(.integer(window), "must be less than or equal to \(windowSecondsMax)")
             }
         }
-        if rules.list("policies").isEmpty {
-            v.at("policies") { $0.required("must specify at least one Policy") }
+        if let tolerance = rules["tolerance"], tolerance.quantity ?? .zero < .zero {
+            v.at("tolerance") { $0.invalid(tolerance, "must be greater than or equal to 0") }
         }
         v.each("policies", of: rules) { v, policy in
             for name in ["value", "periodSeconds"] where policy.count(name) <= 0 {

@@ -7,6 +7,7 @@ extension ResourceDefinition {
         subresources: [.status("HorizontalPodAutoscaler")],
         schema: AutoscalingV2.horizontalPodAutoscaler, columns: AutoscalerTable.columns,
         strategy: ResourceStrategy(
+            blank: ["spec.scaleTargetRef"],
             defaults: { document in
                 document.update("spec") { spec in
                     if spec.list("metrics").isEmpty { spec["metrics"] = [defaultMetric] }

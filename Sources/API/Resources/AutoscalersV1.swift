@@ -9,7 +9,7 @@ extension ResourceDefinition {
         subresources: [.status("HorizontalPodAutoscaler")],
         schema: AutoscalingV1.horizontalPodAutoscaler, columns: AutoscalerTable.columns,
         strategy: ResourceStrategy(
-            defaults: AutoscalerConversion.applyDefaults,
+            blank: ["spec.scaleTargetRef"], defaults: AutoscalerConversion.applyDefaults,
             prepareForCreate: { document in
                 document["status"] = ["currentReplicas": 0, "desiredReplicas": 0]
             },
@@ -25,6 +25,7 @@ extension ResourceDefinition {
             },
             validateNew: AutoscalerRules.validateNew,
             validateUpdate: AutoscalerRules.validateUpdate,
+            validateStatus: StatusRules.validateAutoscaler,
             cells: { document, now in
                 AutoscalerTable.cells(AutoscalerConversion.current(document), now)
             }),

@@ -24,6 +24,19 @@ enum CertificateRules {
         v.at("status") { validateConditions(document["status"] ?? [:], &$0) }
     }
 
+    @Sendable static func validateStatus(_ document: JSON, _ old: JSON, _ v: inout Validation) {
+        let status = document["status"] ?? [:]
+        v.at("status") { v in
+            validateConditions(status, &v)
+            guard let text = status["certificate"]?.string,
+                !KeyPairWarnings.blocks(in: text).contains("CERTIFICATE")
+            else { return }
+            v.at("certificate") {
+                $0.invalid("<certificate data>", "must contain at least one CERTIFICATE PEM block")
+            }
+        }
+    }
+
     /// A domain, and a name in it (`ValidateSignerName`).
     private static func validate(signer: String, _ v: inout Validation) {
         // The schema asks for one.
@@ -53,13 +66,17 @@ enum CertificateRules {
     }
 
     private static func validateConditions(_ status: JSON, _ v: inout Validation) {
+        PodRules.validateUnique("conditions", by: "type", of: status, &v)
         var decision: String?
         v.each("conditions", of: status) { v, condition in
             let type = condition.text("type")
             let isDecision = ["Approved", "Denied"].contains(type)
             let values = isDecision || type == "Failed" ? ["True"] : ["False", "True", "Unknown"]
             let status = condition.text("status")
-            if !status.isEmpty, !values.contains(status) {
+            if type.isEmpty { v.at("type") { $0.required() } }
+            if status.isEmpty {
+                v.at("status") { $0.required() }
+            } else if !values.contains(status) {
                 v.at("status") { $0.notSupported(.string(status), values) }
             }
             guard isDecision else { return }

@@ -32,5 +32,6 @@ extension ResourceDefinition {
             },
             statusWriters: ["approval"], validate: CertificateRules.validate,
             validateNew: CertificateRules.validateNew,
-            validateUpdate: CertificateRules.validateUpdate, cells: CertificateRules.cells))
+            validateUpdate: CertificateRules.validateUpdate,
+            validateStatus: CertificateRules.validateStatus, cells: CertificateRules.cells))
 }

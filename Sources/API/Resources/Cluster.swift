@@ -59,6 +59,10 @@ extension ResourceDefinition {
         ],
         strategy: ResourceStrategy(
             defaults: { document in
+                document.update("spec", completeNetworks)
+                // Kubelets are no longer configured through the API.
+                document[path: ["spec", "configSource"]] = nil
+                document[path: ["status", "config"]] = nil
                 guard let capacity = document["status"]?["capacity"],
                     document["status"]?["allocatable"] == nil
                 else { return }
@@ -94,6 +98,9 @@ extension ResourceDefinition {
             validateUpdate: { document, old, subresource, v in
                 guard subresource == nil else { return }
                 v.at("spec") { v in
+                    if document["spec"]?["externalID"] != old["spec"]?["externalID"] {
+                        v.at("externalID") { $0.forbidden("may not be updated") }
+                    }
                     for (name, words) in [("podCIDRs", "podCIDR"), ("providerID", "providerID")] {
                         guard let before = old["spec"]?[name], before != document["spec"]?[name]
                         else { continue }
@@ -105,6 +112,16 @@ extension ResourceDefinition {
                 }
             },
             validateStatus: StatusRules.validateNode, cells: NodeTable.cells))
+
+    /// `podCIDR` is the first of `podCIDRs`; where they differ the older field is believed.
+    @Sendable private static func completeNetworks(_ spec: inout JSON) {
+        let first = spec.list("podCIDRs").first
+        if let network = spec["podCIDR"], network != first {
+            spec["podCIDRs"] = [network]
+        } else {
+            spec["podCIDR"] = first
+        }
+    }
 
     static let serviceAccounts = ResourceDefinition(
         .serviceAccounts, shortNames: ["sa"],
@@ -123,7 +140,9 @@ extension ResourceDefinition {
 
     /// A ServiceAccount has Secrets of its own namespace only.
     @Sendable private static func keepNamesOfSecrets(_ document: inout JSON) {
-        document.updateEach("secrets") { $0 = ["name": .string($0.text("name"))] }
+        document.updateEach("secrets") { secret in
+            secret = secret["name"].map { ["name": $0] } ?? [:]
+        }
     }
 
     static let leases = ResourceDefinition(

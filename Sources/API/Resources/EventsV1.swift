@@ -13,7 +13,8 @@ extension ResourceDefinition {
             SelectableField("type"),
         ],
         strategy: ResourceStrategy(
-            deletion: DeletionStrategy(hasDependents: false), blank: ["deprecatedSource"],
+            deletion: DeletionStrategy(hasDependents: false),
+            blank: ["deprecatedSource", "regarding"],
             allowsCreateOnUpdate: true,
             validate: { validateEvent($0, about: "regarding", &$1) },
             validateNew: EventConversion.validateNew,
@@ -59,21 +60,23 @@ enum EventConversion {
         if !(document["deprecatedSource"] ?? [:]).members.isEmpty {
             v.at("deprecatedSource") { $0.invalid(.string(""), "needs to be unset") }
         }
-        if let series = document["series"], series.count("count") < 2 {
-            v.at("series") { v in
-                v.at("count") { $0.invalid(.string(""), "should be at least 2") }
-            }
-        }
+        validateSeries(of: document, &v)
         let type = document.text("type")
         if type != "Normal", type != "Warning" {
             v.at("type") { $0.invalid("", "has invalid value: \(type)") }
         }
     }
 
+    private static func validateSeries(of document: JSON, _ v: inout Validation) {
+        guard let series = document["series"], series.count("count") < 2 else { return }
+        v.at(["series", "count"]) { $0.invalid("", "should be at least 2") }
+    }
+
     /// What happened stays what it is; only its repetitions are counted.
     @Sendable static func validateUpdate(
         _ document: JSON, _ old: JSON, _ subresource: String?, _ v: inout Validation
     ) {
+        if document["series"] != old["series"] { validateSeries(of: document, &v) }
         for name in [
             "regarding", "reason", "note", "type", "eventTime", "action", "related",
             "reportingController", "reportingInstance", "deprecatedSource",

@@ -86,9 +86,7 @@ struct ExpressionRules {
             let name = condition.text("name")
             guard !name.isEmpty else { return }
             v.at("name") { v in
-                for fault in StringFormat.qualifiedName.faults(of: name) {
-                    v.invalid(.string(name), fault)
-                }
+                v.check(name, is: .qualifiedName)
                 if !known.insert(name).inserted { v.duplicate(.string(name)) }
             }
         }

@@ -15,7 +15,7 @@ extension ResourceDefinition {
             blank: ["spec.priorityLevelConfiguration"],
             hasGeneration: true, prepareForCreate: { $0["status"] = [:] },
             metadataKeptByStatus: MetaV1.clientFields, validate: FlowSchemaRules.validate,
-            cells: FlowControlTable.schemaCells,
+            validateStatus: StatusRules.validateFlowControl, cells: FlowControlTable.schemaCells,
             rowNumber: { $0["spec"]?.count("matchingPrecedence") ?? 0 }))
 
     static let priorityLevelConfigurations = ResourceDefinition(
@@ -38,7 +38,8 @@ extension ResourceDefinition {
                 }
             },
             prepareForCreate: { $0["status"] = [:] }, metadataKeptByStatus: MetaV1.clientFields,
-            validate: FlowControlRules.validateLevel, cells: FlowControlTable.levelCells))
+            validate: FlowControlRules.validateLevel,
+            validateStatus: StatusRules.validateFlowControl, cells: FlowControlTable.levelCells))
 }
 
 /// What a priority level must look like beyond its schema.
@@ -46,6 +47,11 @@ enum FlowControlRules {
     @Sendable static func validateLevel(_ document: JSON, _ v: inout Validation) {
         let spec = document["spec"] ?? [:]
         v.at("spec") { v in
+            if (spec["type"] == "Exempt") != (document["metadata"]?["name"] == "exempt") {
+                v.at("type") {
+                    $0.invalid(spec["type"], "must be 'Exempt' if and only if `name` is 'exempt'")
+                }
+            }
             if spec.text("type") == "Limited" {
                 if spec["exempt"] != nil {
                     v.at("exempt") { $0.forbidden("must be nil if the type is Limited") }

@@ -28,6 +28,10 @@ enum FlowSchemaRules {
                 v.each("nonResourceRules", of: rule) { v, rule in
                     validate(verbsOf: rule, &v)
                     validateWildcard("nonResourceURLs", of: rule, "non-resource URLs", &v)
+                    v.each("nonResourceURLs", of: rule) { v, path in
+                        guard path != "*", path.string?.first != "/" else { return }
+                        v.invalid(path, "must start with slash")
+                    }
                 }
             }
         }

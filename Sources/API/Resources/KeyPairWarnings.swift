@@ -14,7 +14,7 @@ enum KeyPairWarnings {
     }
 
     /// The types of the PEM blocks that a value holds, such as `CERTIFICATE`.
-    private static func blocks(in value: String) -> [String] {
+    static func blocks(in value: String) -> [String] {
         let text = String(decoding: Base.Base64.decode(value) ?? [], as: UTF8.self)
         let (start, end) = ("-----BEGIN ", "-----")
         let lines = text.split(whereSeparator: \.isNewline)

@@ -36,9 +36,7 @@ extension ResourceDefinition {
             if namespace.isEmpty {
                 v.at("namespace") { $0.required() }
             } else {
-                for fault in StringFormat.dnsLabel.faults(of: namespace) {
-                    v.at("namespace") { $0.invalid(.string(namespace), fault) }
-                }
+                v.at("namespace") { $0.check(namespace, is: .dnsLabel) }
             }
         } else if !namespace.isEmpty {
             v.at("namespace") { $0.forbidden("not allowed on this type") }
@@ -135,8 +133,7 @@ extension ResourceDefinition {
     ) {
         validation.at("metadata") { v in
             validateNoNewFinalizers(metadata, old, &v)
-            for name in ["name", "namespace", "uid", "creationTimestamp", "deletionTimestamp"]
-            where metadata[name] != old[name] {
+            for name in Self.serverFields where metadata[name] != old[name] {
                 v.at(name) { $0.invalid(metadata[name] ?? "", "field is immutable") }
             }
         }
@@ -148,12 +145,8 @@ func validateLabels(_ labels: JSON?, _ name: String, _ v: inout Validation) {
     guard let members = labels?.object, !members.isEmpty else { return }
     v.at(name) { v in
         for (key, value) in members {
-            for fault in StringFormat.qualifiedName.faults(of: key) {
-                v.invalid(.string(key), fault)
-            }
-            for fault in StringFormat.labelValue.faults(of: value.string ?? "") {
-                v.invalid(value, fault)
-            }
+            v.check(key, is: .qualifiedName)
+            v.check(value.string ?? "", is: .labelValue)
         }
     }
 }

@@ -62,7 +62,6 @@ extension ResourceDefinition {
             hasGeneration: true,
             defaults: { document in
                 document.update("spec") { spec in
-                    if spec["podSelector"] == nil { spec["podSelector"] = [:] }
                     guard spec.list("policyTypes").isEmpty else { return }
                     let hasEgress = !spec.list("egress").isEmpty
                     spec["policyTypes"] = hasEgress ? ["Ingress", "Egress"] : ["Ingress"]
@@ -205,9 +204,7 @@ enum IngressRules {
     /// Judges a host's name, which may stand for all below a domain.
     private static func validate(host: String, _ v: inout Validation) {
         guard host.contains("*") else {
-            for fault in StringFormat.dnsSubdomain.faults(of: host) {
-                v.invalid(.string(host), fault)
-            }
+            v.check(host, is: .dnsSubdomain)
             return
         }
         let domain = String(host.dropFirst(2))

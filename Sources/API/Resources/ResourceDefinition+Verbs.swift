@@ -157,7 +157,7 @@ extension ResourceDefinition {
     }
 
     /// Metadata that the server sets; an update that leaves it out means what is there.
-    private static let serverFields = [
+    static let serverFields = [
         "name", "namespace", "uid", "creationTimestamp", "deletionTimestamp",
         "deletionGracePeriodSeconds",
     ]
@@ -209,9 +209,21 @@ extension ResourceDefinition {
         var validation = Validation(zones: zones)
         validateMetadata(document["metadata"] ?? [:], &validation)
         validateMetadataUpdate(document["metadata"] ?? [:], old["metadata"] ?? [:], &validation)
-        if subresource != "status" { validateContent(document, &validation) }
+        if subresource != "status" { validation.append(newFaults(of: document, old, zones)) }
         strategy.validateUpdate(document, old, subresource, &validation)
         return validation.errors
+    }
+
+    /// An object may be older than a rule, and must still be able to lose its finalizers. So a
+    /// fault that it has had before is none (KEP-4008).
+    private func newFaults(of document: JSON, _ old: JSON, _ zones: TimeZones) -> [FieldError] {
+        var (now, before) = (Validation(zones: zones), Validation(zones: zones))
+        validateContent(document, &now)
+        guard !now.errors.isEmpty else { return [] }
+        validateContent(old, &before)
+        // A list that is cut short may hide new faults behind old ones.
+        guard now.errors.count < Validation.errorsMax else { return now.errors }
+        return now.errors.filter { !before.errors.contains($0) }
     }
 
     /// Judges what a document holds besides its metadata.

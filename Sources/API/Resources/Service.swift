@@ -44,9 +44,7 @@ extension ResourceDefinition {
                 }
             }
             guard type != "ExternalName" else { return spec["internalTrafficPolicy"] = nil }
-            if spec.text("internalTrafficPolicy").isEmpty {
-                spec["internalTrafficPolicy"] = "Cluster"
-            }
+            if spec["internalTrafficPolicy"] == nil { spec["internalTrafficPolicy"] = "Cluster" }
         }
         guard ServiceRules.isLoadBalancer(document["spec"] ?? [:]) else { return }
         document.update("status") { status in
@@ -65,7 +63,7 @@ extension ResourceDefinition {
         guard spec.text("type") != "ExternalName" else { return }
         // Without addresses and Pods of its own a Service may have any family.
         let isOpen = spec.text("clusterIP") == "None" && (spec["selector"] ?? [:]) == [:]
-        if spec.text("ipFamilyPolicy").isEmpty {
+        if spec["ipFamilyPolicy"] == nil {
             spec["ipFamilyPolicy"] = isOpen ? "RequireDualStack" : "SingleStack"
         }
         if spec.list("ipFamilies").isEmpty { spec["ipFamilies"] = ["IPv4"] }
@@ -94,11 +92,18 @@ extension ResourceDefinition {
     ) {
         guard subresource == nil, let oldSpec = old["spec"] else { return }
         document.update("spec") { spec in
-            completeAddresses(&spec)
-            if spec.text("type") != "ExternalName", oldSpec.text("type") != "ExternalName" {
-                for name in ["clusterIP", "clusterIPs"]
-                where spec[name] == nil || spec[name] == "" { spec[name] = oldSpec[name] }
+            if spec.text("type") != "ExternalName", oldSpec.text("type") != "ExternalName",
+                spec["clusterIP"] == nil, spec["clusterIPs"] == nil
+            {
+                for name in ["clusterIP", "clusterIPs"] { spec[name] = oldSpec[name] }
             }
+            // Clients that know only the older field change that, and send the list as it was.
+            if spec["clusterIP"] != oldSpec["clusterIP"],
+                spec["clusterIPs"] == oldSpec["clusterIPs"], spec["clusterIP"] != nil
+            {
+                spec["clusterIPs"] = nil
+            }
+            completeAddresses(&spec)
             let conditions: [(String, (JSON) -> Bool)] = [
                 ("allocateLoadBalancerNodePorts", ServiceRules.isLoadBalancer),
                 ("externalTrafficPolicy", ServiceRules.isReachedFromOutside),

@@ -105,9 +105,7 @@ enum ServiceRules {
         let host = name.hasSuffix(".") ? String(name.dropLast()) : name
         v.at("externalName") { v in
             guard !host.isEmpty else { return v.required() }
-            for fault in StringFormat.dnsSubdomain.faults(of: host) {
-                v.invalid(.string(host), fault)
-            }
+            v.check(host, is: .dnsSubdomain)
         }
     }
 

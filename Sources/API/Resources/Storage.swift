@@ -71,7 +71,6 @@ enum StorageRules {
     static func completeClaimTemplate(_ claim: inout JSON) {
         claim["apiVersion"] = "v1"
         claim["kind"] = "PersistentVolumeClaim"
-        if claim["status"] == nil { claim["status"] = ["phase": "Pending"] }
     }
 
     @Sendable static func validateVolume(_ document: JSON, _ v: inout Validation) {
@@ -84,6 +83,9 @@ enum StorageRules {
             if found.isEmpty { v.required("must specify a volume type") }
             for extra in found.dropFirst() {
                 v.at(extra) { $0.forbidden("may not specify more than 1 volume type") }
+            }
+            if let (name, source) = source(of: spec) {
+                v.at(name) { validate(remoteSource: name, source, &$0) }
             }
             validatePath(spec, &v)
             validateDriver(of: spec, &v)
@@ -220,9 +222,13 @@ enum StorageRules {
             }
         }
         for field in ["dataSource", "dataSourceRef"] {
-            guard let source = spec[field], source.text("apiGroup").isEmpty,
-                !["", "PersistentVolumeClaim"].contains(source.text("kind"))
-            else { continue }
+            guard let source = spec[field] else { continue }
+            let group = source.text("apiGroup")
+            guard group.isEmpty else {
+                v.at([field, "apiGroup"]) { $0.check(group, is: .dnsSubdomain) }
+                continue
+            }
+            guard !["", "PersistentVolumeClaim"].contains(source.text("kind")) else { continue }
             v.at(field) {
                 $0.invalid(
                     source["kind"],

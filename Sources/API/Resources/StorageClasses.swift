@@ -9,11 +9,8 @@ extension ResourceDefinition {
         strategy: ResourceStrategy(
             deletion: DeletionStrategy(returnsObject: true),
             validate: { document, v in
-                let name = document.text("provisioner")
-                guard !name.isEmpty else { return }
-                for fault in StringFormat.qualifiedName.faults(of: name.lowercased()) {
-                    v.at("provisioner") { $0.invalid(.string(name), fault) }
-                }
+                validateMaker("provisioner", of: document, &v)
+                validateTopologies(of: document, &v)
             },
             validateUpdate: { document, old, _, v in
                 for name in ["parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"]
@@ -29,12 +26,36 @@ extension ResourceDefinition {
             },
             warnings: StorageWarnings.ofClass, cells: StorageTable.classCells))
 
+    private static func validateMaker(_ field: String, of owner: JSON, _ v: inout Validation) {
+        let name = owner.text(field)
+        guard !name.isEmpty else { return }
+        for fault in StringFormat.qualifiedName.faults(of: name.lowercased()) {
+            v.at(field) { $0.invalid(.string(name), fault) }
+        }
+    }
+
+    private static func validateTopologies(of document: JSON, _ v: inout Validation) {
+        let list = "matchLabelExpressions"
+        v.each("allowedTopologies", of: document) { v, term in
+            // Kubernetes takes a term that says nothing for one that it has seen.
+            if term[list] == nil { v.at(list) { $0.duplicate("") } }
+            PodRules.validateUnique(list, by: "key", of: term, &v)
+            v.each(list, of: term) { v, demand in
+                var seen: Set<String> = []
+                v.each("values", of: demand) { v, value in
+                    if !seen.insert(value.string ?? "").inserted { v.duplicate(value) }
+                }
+            }
+        }
+    }
+
     static let volumeAttributesClasses = ResourceDefinition(
         .volumeAttributesClasses, shortNames: ["vac"], schema: StorageV1.volumeAttributesClass,
         columns: [.name, TableColumn("DriverName", "The driver that knows the settings."), .age],
         strategy: ResourceStrategy(
             deletion: DeletionStrategy(returnsObject: true),
             validate: { document, v in
+                validateMaker("driverName", of: document, &v)
                 guard (document["parameters"] ?? [:]).members.isEmpty else { return }
                 v.at("parameters") { $0.required("must contain at least one key/value pair") }
             },
@@ -55,6 +76,8 @@ extension ResourceDefinition {
             needsVersion: true, prepareForCreate: { $0["status"] = ["attached": false] },
             metadataKeptByStatus: MetaV1.clientFields,
             validate: { document, v in
+                let attacher = document["spec"]?.text("attacher") ?? ""
+                v.at(["spec", "attacher"]) { StorageRules.validate(driverName: attacher, &$0) }
                 guard let source = document["spec"]?["source"] else { return }
                 let words = "must specify exactly one of inlineVolumeSpec and persistentVolumeName"
                 let count = source.present(of: ["inlineVolumeSpec", "persistentVolumeName"]).count
@@ -138,17 +161,43 @@ extension ResourceDefinition {
             needsVersion: true,
             validate: { document, v in
                 let spec = document["spec"] ?? [:]
-                v.at("spec") { PodRules.validateUnique("drivers", by: "name", of: spec, &$0) }
+                v.at("spec") { v in
+                    PodRules.validateUnique("drivers", by: "name", of: spec, &v)
+                    v.each("drivers", of: spec) { validate(driverOfNode: $1, &$0) }
+                }
             },
             cells: { document, now in
                 let drivers = document["spec"]?.list("drivers").count ?? 0
                 return [document.name, .integer(Int64(drivers)), document.age(at: now)]
             }))
 
+    private static func validate(driverOfNode driver: JSON, _ v: inout Validation) {
+        v.at("name") { StorageRules.validate(driverName: driver.text("name"), &$0) }
+        var seen: Set<String> = []
+        for key in driver["topologyKeys"].strings {
+            if !seen.insert(key).inserted { v.duplicate(.string(key)) }
+            v.check(key, is: .qualifiedName)
+        }
+    }
+
     static let csiStorageCapacities = ResourceDefinition(
         .csiStorageCapacities, schema: StorageV1.csiStorageCapacity,
         columns: [.name, .createdAt],
-        strategy: ResourceStrategy(needsVersion: true, cells: { document, _ in
-            [document.name, document["metadata"]?["creationTimestamp"] ?? ""]
-        }))
+        strategy: ResourceStrategy(
+            needsVersion: true,
+            validate: { document, v in
+                if let selector = document["nodeTopology"] {
+                    v.at("nodeTopology") { validateLabelSelector(selector, &$0) }
+                }
+                guard let size = document["capacity"] else { return }
+                v.at("capacity") { QuantityRules.validate(size, of: "storage", &$0) }
+            },
+            validateUpdate: { document, old, _, v in
+                for name in ["nodeTopology", "storageClassName"] where document[name] != old[name] {
+                    v.at(name) { $0.invalid(document[name], "field is immutable") }
+                }
+            },
+            cells: { document, _ in
+                [document.name, document["metadata"]?["creationTimestamp"] ?? ""]
+            }))
 }

@@ -75,9 +75,16 @@ enum WebhookRules {
 
     private static func validateReviewVersions(_ versions: [JSON], _ v: inout Validation) {
         let isKnown = versions.contains { reviewVersions.contains($0.string ?? "") }
-        guard !versions.isEmpty, !isKnown else { return }
-        v.at("admissionReviewVersions") {
-            $0.invalid(.array(versions), "must include at least one of v1, v1beta1")
+        var seen: Set<String> = []
+        v.at("admissionReviewVersions") { v in
+            v.each(versions) { v, version in
+                let name = version.string ?? ""
+                let isNew = seen.insert(name).inserted
+                let fault = isNew ? DefinitionRules.labelFault(of: name) : "duplicate version"
+                if let fault { v.invalid(version, fault) }
+            }
+            guard !versions.isEmpty, !isKnown else { return }
+            v.invalid(.array(versions), "must include at least one of v1, v1beta1")
         }
     }
 

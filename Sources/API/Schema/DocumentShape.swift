@@ -46,6 +46,8 @@ package struct DocumentShape: Sendable {
         case .integer(.int64, _): return shape.add(.int64)
         case .number: return shape.add(.number)
         case .any: return shape.add(.any)
+        // Nothing that is no empty object fits, so the slower check decides.
+        case .userSchema: return shape.add(.object([]))
         case .intOrString: return shape.add(.int32OrString)
         case .quantity: return shape.add(.text(format: Format.quantity.rawValue))
         case .bytes: return shape.add(.text(format: Format.base64.rawValue))

@@ -53,6 +53,7 @@ enum FieldOrder {
             "activeDeadlineSeconds", "hostname", "subdomain", "tolerations", "hostAliases",
             "priorityClassName", "runtimeClassName", "preemptionPolicy", "overhead", "os",
         ],
+        "PodTemplateSpec": ["metadata", "labels", "annotations", "spec"],
         "Probe": [
             "exec", "httpGet", "tcpSocket", "grpc", "initialDelaySeconds", "timeoutSeconds",
             "periodSeconds", "successThreshold", "failureThreshold",

@@ -32,7 +32,7 @@ package final class ObjectSchema: Sendable {
         self.description = description
         let numbers = MessageNumbers.all[package.definitionPrefix + name]
         self.numbers = numbers
-        self.fields = fields().map { Field($0, omitsZero: $0.isOmitted(by: numbers)) }
+        self.fields = fields().map { Field($0, numbers) }
         self.patchStrategy = patchStrategy
         self.isAtomic = isAtomic
         self.declared = declared
@@ -83,6 +83,8 @@ package final class Field: Sendable {
     /// Whether a zero, false, or empty value is the same as none (Go's `omitempty` where there is
     /// no pointer): Kubernetes never shows one, so the Store never holds one.
     let omitsZero: Bool
+    /// Whether Go holds the value behind a pointer, so that an empty text is a value like another.
+    let isPointer: Bool
 
     init(
         _ name: String, _ schema: Schema, _ description: String, required: Bool = false,
@@ -100,10 +102,11 @@ package final class Field: Sendable {
         isJudged = schema.isJudged
         self.default = `default`.map { schema.completed($0) ?? $0 }
         omitsZero = false
+        isPointer = false
     }
 
     /// The field as part of a type, which settles what it leaves out.
-    fileprivate init(_ field: Field, omitsZero: Bool) {
+    fileprivate init(_ field: Field, _ numbers: MessageNumbers?) {
         name = field.name
         schema = field.schema
         description = field.description
@@ -113,18 +116,20 @@ package final class Field: Sendable {
         isAtomic = field.isAtomic
         holdsDefaults = field.holdsDefaults
         isJudged = field.isJudged
-        self.default = field.default
-        self.omitsZero = omitsZero
+        omitsZero = field.isOmitted(by: numbers)
+        isPointer = numbers?.keepsZero(name) ?? false
+        // Go writes such a field whatever it holds, and generated clients fail without it.
+        self.default = field.default ?? (isRequired && !isPointer ? schema.zero : nil)
     }
 
-    fileprivate func isOmitted(by numbers: MessageNumbers?) -> Bool {
+    private func isOmitted(by numbers: MessageNumbers?) -> Bool {
         // Who empties this list says that nobody is to own anything.
         guard !isRequired, name != "managedFields" else { return false }
         return switch schema {
         case .list, .map: numbers?.omitsZero(name) ?? true
         case .string, .choice, .boolean, .integer, .number, .bytes:
             numbers?.omitsZero(name) ?? false
-        case .object, .quantity, .intOrString, .time, .any: false
+        case .object, .quantity, .intOrString, .time, .any, .userSchema: false
         }
     }
 
@@ -191,6 +196,16 @@ package enum APIPackage: Sendable {
 }
 
 extension Schema {
+    /// What Go holds in a scalar to which nothing was assigned.
+    fileprivate var zero: JSON? {
+        switch self {
+        case .string, .choice: ""
+        case .integer: 0
+        case .boolean: false
+        default: nil
+        }
+    }
+
     /// Whether a value of this shape may hold fields that have defaults.
     var holdsDefaults: Bool {
         switch self {

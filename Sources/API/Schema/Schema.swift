@@ -24,6 +24,8 @@ package indirect enum Schema: Sendable {
     case time(isMicro: Bool)
     /// An object that is kept as it is, whatever it holds.
     case any
+    /// A schema that a user wrote. Its type holds itself, so it is looked up when a value is there.
+    case userSchema(UserSchemaForm)
 }
 
 /// Which integers Go's type of a field holds; it decides the text of decoding errors and OpenAPI's
@@ -66,6 +68,7 @@ extension Schema {
     static let stringMap = Schema.map(of: .string(.plain), keys: .plain)
     static let quantities = Schema.map(of: .quantity, keys: .plain)
     static let strings = Schema.list(of: .string(.plain), .atomic)
+    static let stringSet = Schema.list(of: .string(.plain), ListMerge(.set))
     /// A port number, 1 to 65535.
     static let port = Schema.integer(.int32, bounds: 1...65_535)
     /// A count or a span that may not be negative.

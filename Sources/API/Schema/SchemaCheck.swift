@@ -79,6 +79,8 @@ extension Schema {
             return false
         case .any:
             return !value.isNull
+        case .userSchema(let form):
+            return form.shape(of: value).isClean(value)
         case .integer(let width, _):
             guard case .integer(let number) = value else { return false }
             return width == .int64 || Int32(exactly: number) != nil
@@ -126,6 +128,8 @@ extension Schema {
             value = .object(kept.object)
         case .string, .choice:
             if value.isNull { value = "" }
+        case .userSchema(let form):
+            form.shape(of: value).normalize(&value, keepsZeros)
         default:
             normalizeText(&value)
         }
@@ -225,6 +229,8 @@ private struct SchemaChecker {
                 path.pop()
                 if report.typeError != nil { return }
             }
+        case .userSchema(let form):
+            check(value, form.shape(of: value))
         default:
             checkScalar(value, schema)
         }
@@ -285,6 +291,7 @@ extension Schema {
         case .number: "float64"
         case .quantity: "resource.Quantity"
         case .any: "runtime.RawExtension"
+        case .userSchema(let form): "v1.\(form.rawValue)"
         }
     }
 }

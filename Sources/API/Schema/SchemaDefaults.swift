@@ -2,7 +2,7 @@ package import JSON
 
 extension ObjectSchema {
     /// Fills in the declared defaults, in the document and in every object that it holds. A field
-    /// that is missing, null or an empty string counts as left out.
+    /// that is missing or null counts as left out, and so does an empty string without pointer.
     package func applyDefaults(_ document: inout JSON) {
         if let completed = completed(document) { document = completed }
     }
@@ -65,8 +65,8 @@ extension Field {
     fileprivate func isLeftOut(_ value: JSON) -> Bool {
         switch (value, schema) {
         case (.null, _): true
-        case (.string(let text), _): text.isEmpty
-        case (.integer(0), .integer(_, let bounds?)): !bounds.contains(0)
+        case (.string(let text), _): text.isEmpty && !isPointer && self.default != ""
+        case (.integer(0), .integer(_, let bounds?)): !bounds.contains(0) && !isPointer
         default: false
         }
     }

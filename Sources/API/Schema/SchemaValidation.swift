@@ -7,18 +7,14 @@ extension ObjectSchema {
     package func validateFields(of document: JSON, _ validation: inout Validation) {
         guard let members = document.object else { return }
         for (name, value) in members where name != "metadata" && name != "status" {
-            guard let field = field(name), field.isJudged else { continue }
-            validation.at(name) { field.schema.validate(value, &$0) }
+            field(name)?.validate(value, &validation)
         }
         validateRequired(document, &validation)
     }
 
     fileprivate func validate(_ value: JSON, _ validation: inout Validation) {
         guard let members = value.object else { return }
-        for (name, member) in members {
-            guard let field = field(name), field.isJudged else { continue }
-            validation.at(name) { field.schema.validate(member, &$0) }
-        }
+        for (name, member) in members { field(name)?.validate(member, &validation) }
         validateRequired(value, &validation)
     }
 
@@ -26,6 +22,14 @@ extension ObjectSchema {
         for field in requiredFields where (value[field.name] ?? .null).isEmptyValue {
             validation.at(field.name) { $0.required(field.missing) }
         }
+    }
+}
+
+extension Field {
+    fileprivate func validate(_ value: JSON, _ validation: inout Validation) {
+        // An empty text stands for none, which is a fault of another kind if it is one.
+        guard isJudged, isPointer && !isRequired || value.string?.isEmpty != true else { return }
+        validation.at(name) { schema.validate(value, &$0) }
     }
 }
 
@@ -38,7 +42,7 @@ extension Schema {
         case .list(let element, _):
             element.isJudged
         case .string(.plain), .boolean, .number, .quantity, .bytes, .time, .any, .intOrString,
-            .integer(_, bounds: nil), .map(of: .string(.plain), keys: .plain):
+            .userSchema, .integer(_, bounds: nil), .map(of: .string(.plain), keys: .plain):
             false
         default:
             true
@@ -61,10 +65,10 @@ extension Schema {
                 if element.isJudged { validation.at(key: name) { element.validate(member, &$0) } }
             }
         case .string(let format):
-            guard let text = value.string, !text.isEmpty else { return }
+            guard let text = value.string else { return }
             for fault in format.faults(of: text) { validation.invalid(value, fault) }
         case .choice(let choices):
-            guard let text = value.string, !text.isEmpty, !choices.contains(text) else { return }
+            guard let text = value.string, !choices.contains(text) else { return }
             validation.notSupported(value, choices)
         case .integer(let width, let bounds?):
             guard let number = value.integer, !bounds.contains(number) else { return }

@@ -18,6 +18,8 @@ extension Schema {
             elements.enumerated().flatMap { index, member in
                 element.undeclaredFields(in: member).map { place(of: member, at: index) + $0 }
             }
+        case (.userSchema(let form), _):
+            form.shape(of: value).undeclaredFields(in: value)
         default:
             []
         }

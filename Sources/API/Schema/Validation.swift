@@ -103,6 +103,11 @@ package struct Validation: Sendable {
         add(FieldError(.invalid, field, detail))
     }
 
+    /// Judges the text that the walk stands at.
+    mutating func check(_ text: String, is format: StringFormat) {
+        for fault in format.faults(of: text) { invalid(.string(text), fault) }
+    }
+
     package mutating func forbidden(_ detail: String) {
         add(FieldError(.forbidden, field, detail))
     }

@@ -77,7 +77,7 @@ enum StorageTable {
 
     static let attachmentColumns = [
         TableColumn.name,
-        TableColumn("Attacher", "The driver."),
+        TableColumn("Attacher", format: "name", "The driver."),
         TableColumn("PV", "The volume."),
         TableColumn("Node", "Name of the Node."),
         TableColumn("Attached", type: "boolean", "Whether the volume is attached."),

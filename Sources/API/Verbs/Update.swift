@@ -47,8 +47,10 @@ extension Evaluation {
         _ current: Document, _ old: JSON, with document: JSON, _ target: ResourceTarget,
         warnings: [String], isApplied: Bool = false
     ) throws(StatusError) -> Planned {
-        var document = document
+        var (document, old) = (document, old)
         let definition = target.definition
+        // A default that is younger than the stored object is no change.
+        definition.applyDefaults(&old)
         decodingWarnings = warnings
         try placeInNamespace(&document, target)
         try checkVersion(of: document, current, target)
@@ -178,13 +180,13 @@ extension Evaluation {
     ) {
         var metadata = document["metadata"] ?? [:]
         let present = old["metadata"] ?? [:]
-        for name in [
-            "uid", "creationTimestamp", "deletionGracePeriodSeconds", "generation", "generateName",
-        ] { metadata[name] = present[name] }
+        for name in ["uid", "creationTimestamp", "generation"] { metadata[name] = present[name] }
         // Who sets it to delete the object is to hear that this is no way to do it.
         if target.subresource != nil || present["deletionTimestamp"] != nil {
             metadata["deletionTimestamp"] = present["deletionTimestamp"]
         }
+        let grace = "deletionGracePeriodSeconds"
+        if target.subresource != nil || !options.isOfClient { metadata[grace] = present[grace] }
         metadata["resourceVersion"] = nil
         metadata["selfLink"] = nil
         document["metadata"] = metadata

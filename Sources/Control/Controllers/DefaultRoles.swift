@@ -32,7 +32,8 @@ enum DefaultRoles {
                     [
                         "/flagz", "/healthz", "/healthz/*", "/livez", "/livez/*", "/metrics",
                         "/metrics/slis", "/readyz", "/readyz/*", "/statusz",
-                    ])
+                    ]),
+                rule(["get"], groups: [""], ["nodes/metrics"]),
             ]),
         role(
             "system:service-account-issuer-discovery",

@@ -102,7 +102,7 @@ struct ExtremeValues {
         case .intOrString: return pick(Self.counts)
         case .bytes: return .string(pick(["", "AAAA"]))
         case .time: return .string(pick(Self.times))
-        case .any: return [:]
+        case .any, .userSchema: return [:]
         }
     }
 }

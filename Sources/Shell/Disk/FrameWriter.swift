@@ -4,8 +4,7 @@ import Glibc
 ///
 /// Blocks that were only set aside are marked as unwritten, and the first write to each changes the
 /// file's metadata, which its sync must write too. So zeros are written ahead of small frames. And
-/// these go past the page cache, whose writeback takes longer than the device. Each of the two
-/// saves a fifth of a sync or more, both about half (decision 46).
+/// these go past the page cache, whose writeback takes longer than the device (decision 46).
 ///
 /// Large frames, and all where the file system or the device refuses, are written plainly.
 final class FrameWriter {

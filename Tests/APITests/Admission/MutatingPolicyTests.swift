@@ -154,10 +154,8 @@ import Testing
                 + "\"Object.metadata\", which matches field name path from root Object type"),
         Case(
             mutation: configuration("Object{metadata: Object.metadata{ownerReferences: [{}]}}"),
-            message: "error applying patch: failed to convert patch object to typed object: "
-                + ".metadata.ownerReferences: element 0: associative list with keys has an element "
-                + "that omits all key fields [\"uid\"] (and doesn't have default values for any "
-                + "key fields)"),
+            message: "error applying patch: invalid ApplyConfiguration: may not mutate atomic "
+                + "arrays, maps or structs: .metadata.ownerReferences[0]"),
     ]
 
     @Test(arguments: cases) private func `a mutation changes or refuses`(_ sample: Case) throws {

@@ -61,7 +61,8 @@ import Testing
         Row(
             "spec", "preserveUnknownFields", value: true,
             "spec.preserveUnknownFields: Invalid value: true: cannot set to true, set "
-                + "x-preserve-unknown-fields to true in spec.versions[*].schema instead"),
+                + "x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema "
+                + "instead"),
         Row(
             "schema", value: .null, "\(schemaPath): Required value: schemas are required"),
         Row(
@@ -94,9 +95,31 @@ import Testing
             "\(schemaPath).properties[metadata]: Forbidden: must not specify anything other than "
                 + "name and generateName, but metadata is implicitly specified"),
         Row(
-            "schema", "anyOf", value: [["properties": ["a": ["type": "string"]]]],
-            "\(schemaPath).anyOf[0].properties[a].type: Forbidden: must be empty to be "
+            "schema", "properties", "b",
+            value: ["type": "object", "anyOf": [["properties": ["a": ["type": "string"]]]]],
+            "\(schemaPath).properties[b].anyOf[0].properties[a].type: Forbidden: must be empty to "
+                + "be structural"),
+        Row(
+            "schema", "anyOf", value: [["properties": ["a": ["minLength": 1]]]],
+            "\(schemaPath).properties[a]: Required value: because it is defined in "
+                + "\(schemaPath).anyOf[0].properties[a]"),
+        Row(
+            "schema", "allOf", value: [["x-kubernetes-validations": [["rule": "true"]]]],
+            "\(schemaPath).allOf[0].x-kubernetes-validations: Forbidden: must be empty to be "
                 + "structural"),
+        Row(
+            "schema", "properties", "a",
+            value: ["type": "array", "x-kubernetes-list-type": "set", "items": ["type": "object"]],
+            "\(schemaPath).properties[a].items.x-kubernetes-map-type: Invalid value: null: must "
+                + "be atomic as item of a list with x-kubernetes-list-type=set"),
+        Row(
+            "schema", "properties", "a",
+            value: [
+                "type": "array", "items": ["type": "string"], "x-kubernetes-list-type": "map",
+                "x-kubernetes-list-map-keys": ["name"],
+            ],
+            "\(schemaPath).properties[a].items.type: Invalid value: \"string\": must be object if "
+                + "parent array's x-kubernetes-list-type is map"),
         Row(
             "schema", "x-kubernetes-validations", value: [["rule": "size(me) > 0"]],
             "\(schemaPath).x-kubernetes-validations[0].rule: Invalid value: \"size(me) > 0\": "

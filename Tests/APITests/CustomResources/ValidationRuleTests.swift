@@ -134,16 +134,14 @@ import Testing
             specSchema([
                 "list": ["type": "array", "items": Self.object(["name": word])],
                 "map": ["type": "object", "additionalProperties": word],
-                "all": ["type": "string", "allOf": [["x-kubernetes-validations": rule]]],
                 "null": ["type": "string", "nullable": true, "x-kubernetes-validations": rule],
             ]))
         #expect(
             try harness.faults(of: [
-                "list": [["name": "b"], ["name": "a"]], "map": ["k": "a"], "all": "a",
-                "null": .null,
+                "list": [["name": "b"], ["name": "a"]], "map": ["k": "a"], "null": .null,
             ]) == [
                 "spec.list[1].name: Invalid value: \"a\": no",
-                "spec.map[k]: Invalid value: \"a\": no", "spec.all: Invalid value: \"a\": no",
+                "spec.map[k]: Invalid value: \"a\": no",
             ])
     }
 

@@ -64,7 +64,8 @@ import Testing
 
     @Test func aLeftOutProtocolIsTCP() throws {
         #expect(try schema(.services, "spec", "ports").keyDefault("protocol") == "TCP")
-        #expect(try schema(.pods, "spec", "containers").keyDefault("name") == nil)
+        #expect(try schema(.pods, "spec", "containers").keyDefault("name") == "")
+        #expect(try schema(.pods, "spec", "containers").keyDefault("image") == nil)
     }
 
     @Test func aStrategicPatchReplacesTheSelectorOfABudget() throws {

@@ -109,7 +109,7 @@ extension Schema {
         case .integer: .int
         case .boolean: .bool
         case .number: .double
-        case .quantity, .intOrString, .bytes, .time, .any: .any
+        case .quantity, .intOrString, .bytes, .time, .any, .userSchema: .any
         }
     }
 }

@@ -90,9 +90,7 @@ extension PodRules {
         }
         guard isRequired else { return }
         v.each(values) { v, value in
-            for fault in StringFormat.labelValue.faults(of: value.string ?? "") {
-                v.invalid(value, fault)
-            }
+            v.check(value.string ?? "", is: .labelValue)
         }
     }
 
@@ -112,9 +110,7 @@ extension PodRules {
             return v.at("key") { $0.invalid(demand["key"], "not a valid field selector key") }
         }
         v.each("values", of: demand) { v, value in
-            for fault in StringFormat.dnsSubdomain.faults(of: value.string ?? "") {
-                v.invalid(value, fault)
-            }
+            v.check(value.string ?? "", is: .dnsSubdomain)
         }
     }
 }
@@ -147,9 +143,7 @@ func validateLabelSelector(_ selector: JSON, _ v: inout Validation) {
             v.at("key") { $0.invalid(expression["key"] ?? "", fault) }
         }
         v.each("values", of: expression) { v, value in
-            for fault in StringFormat.labelValue.faults(of: value.string ?? "") {
-                v.invalid(value, fault)
-            }
+            v.check(value.string ?? "", is: .labelValue)
         }
     }
 }

@@ -50,7 +50,7 @@ struct ContainerRules {
         let usesHostNetwork = pod.flag("hostNetwork")
         var names: Set<String> = []
         for (index, port) in ports.enumerated() {
-            guard let number = port["containerPort"]?.integer else { continue }
+            let number = port.count("containerPort")
             let name = port.text("name")
             let hostPort = port["hostPort"]?.integer ?? 0
             let isNameTaken = !name.isEmpty && !names.insert(name).inserted
@@ -61,6 +61,7 @@ struct ContainerRules {
                     v.at("name") { $0.invalid(.string(name), fault) }
                 }
                 if isNameTaken { v.at("name") { $0.duplicate(.string(name)) } }
+                if number == 0 { v.at("containerPort") { $0.required() } }
                 if usesHostNetwork, hostPort != 0, hostPort != number {
                     v.at("hostPort") {
                         $0.invalid(

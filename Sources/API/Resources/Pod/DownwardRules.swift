@@ -19,6 +19,10 @@ enum DownwardRules {
     /// Judges the reference to a field that the walk stands at.
     static func validate(field reference: JSON, among fields: [String], _ v: inout Validation) {
         let path = reference.text("fieldPath")
+        if let version = reference["apiVersion"]?.string, version != "v1", !path.isEmpty {
+            let words = "error converting fieldPath: unsupported pod version: \(version)"
+            return v.at("fieldPath") { $0.invalid(.string(path), words) }
+        }
         guard !path.isEmpty, !fields.contains(path) else { return }
         if path.hasSuffix("']"), let start = path.firstRange(of: "['") {
             let key = String(path[start.upperBound...].dropLast(2))
@@ -46,7 +50,7 @@ enum DownwardRules {
             }
         }
         let name = map == "metadata.labels" ? key : key.lowercased()
-        for fault in StringFormat.qualifiedName.faults(of: name) { v.invalid(.string(name), fault) }
+        v.check(name, is: .qualifiedName)
     }
 
     private static let resources = [

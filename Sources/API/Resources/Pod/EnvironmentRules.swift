@@ -66,9 +66,7 @@ extension ContainerRules {
 
     /// Judges the name of a ConfigMap or Secret.
     private static func validate(name: String, _ v: inout Validation) {
-        for fault in StringFormat.dnsSubdomain.faults(of: name) {
-            v.at("name") { $0.invalid(.string(name), fault) }
-        }
+        v.at("name") { $0.check(name, is: .dnsSubdomain) }
     }
 
     /// Variables are read from files that the Pod's own containers have written.

@@ -56,9 +56,7 @@ enum LabelKeys {
                 continue
             }
             v.each(list, of: rule) { v, key in
-                for fault in StringFormat.qualifiedName.faults(of: key.string ?? "") {
-                    v.invalid(key, fault)
-                }
+                v.check(key.string ?? "", is: .qualifiedName)
             }
         }
         let selector = rule["labelSelector"] ?? [:]

@@ -58,6 +58,7 @@ enum PodDefaults {
     /// for a tag where there is none.
     static func pullPolicy(_ image: String) -> String {
         let bytes = image.utf8
+        guard !bytes.isEmpty else { return "IfNotPresent" }
         let start = bytes.lastIndex(of: UInt8(ascii: "/")).map(bytes.index(after:))
         let whole = bytes[(start ?? bytes.startIndex)...]
         let name = whole.prefix { $0 != UInt8(ascii: "@") }

@@ -6,7 +6,7 @@ extension CoreV1 {
         .core, "Pod", "A group of containers that run together on one machine."
     ) {
         MetaV1.header
-        Field("spec", podSpec, "What the Pod runs, and where and how.")
+        Field("spec", podSpec, "What the Pod runs, and where and how.", default: [:])
         Field("status", podStatus, "What is known of the Pod; written by its kubelet.")
     }
 }

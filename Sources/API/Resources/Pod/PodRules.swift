@@ -27,9 +27,7 @@ enum PodRules {
         validateUnique("schedulingGates", by: "name", of: spec, &v)
         v.each("hostAliases", of: spec) { v, alias in
             v.each("hostnames", of: alias) { v, name in
-                for fault in StringFormat.dnsSubdomain.faults(of: name.string ?? "") {
-                    v.invalid(name, fault)
-                }
+                v.check(name.string ?? "", is: .dnsSubdomain)
             }
         }
         validateSecurity(spec, &v)
@@ -119,9 +117,7 @@ enum PodRules {
                 }
             }
             v.each("nameservers", of: configuration) { v, server in
-                for fault in StringFormat.ipAddress.faults(of: server.string ?? "") {
-                    v.invalid(server, fault)
-                }
+                v.check(server.string ?? "", is: .ipAddress)
             }
             let searches = configuration.list("searches")
             if searches.count > 32 {
@@ -151,18 +147,14 @@ enum PodRules {
     private static func validate(search: String, _ v: inout Validation) {
         guard search != "." else { return }
         let domain = search.hasSuffix(".") ? String(search.dropLast()) : search
-        for fault in StringFormat.searchDomain.faults(of: domain) {
-            v.invalid(.string(domain), fault)
-        }
+        v.check(domain, is: .searchDomain)
     }
 
     static func validate(toleration: JSON, _ v: inout Validation) {
         let key = toleration.text("key")
         let comparison = toleration.text("operator")
         if !key.isEmpty {
-            for fault in StringFormat.qualifiedName.faults(of: key) {
-                v.at("key") { $0.invalid(.string(key), fault) }
-            }
+            v.at("key") { $0.check(key, is: .qualifiedName) }
         } else if comparison != "Exists" {
             v.at("operator") {
                 $0.invalid(
@@ -184,9 +176,7 @@ enum PodRules {
                 $0.invalid(.string(value), "value must be empty when `operator` is 'Exists'")
             }
         } else {
-            for fault in StringFormat.labelValue.faults(of: value) {
-                v.at("operator") { $0.invalid(.string(value), fault) }
-            }
+            v.at("operator") { $0.check(value, is: .labelValue) }
         }
     }
 }

@@ -72,12 +72,8 @@ extension PodRules {
             }
         case "projected":
             validateProjected(content, &v)
-        case "nfs":
-            if !content.text("path").hasPrefix("/"), !content.text("path").isEmpty {
-                v.at("path") { $0.invalid(content["path"], "must be an absolute path") }
-            }
         default:
-            break
+            StorageRules.validate(remoteSource: source, content, &v)
         }
     }
 

@@ -39,7 +39,10 @@ extension StatusRules {
         for list in ["hard", "used"] {
             v.at(["status", list]) { v in
                 for (name, amount) in (document["status"]?[list] ?? [:]).members {
-                    v.at(key: name) { QuantityRules.validate(amount, of: name, &$0) }
+                    v.at(key: name) { v in
+                        ResourceNames.validate(name, of: .quota, &v)
+                        QuantityRules.validate(amount, of: name, &v)
+                    }
                 }
             }
         }
@@ -62,6 +65,11 @@ extension StatusRules {
                     }
                 }
             }
+            for list in ["allocatedResources", "allocatedResourceStatuses"] {
+                for (name, _) in (status[list] ?? [:]).members {
+                    v.at(list) { validate(claimed: name, &$0) }
+                }
+            }
             v.at("allocatedResourceStatuses") { v in
                 for (name, state) in (status["allocatedResourceStatuses"] ?? [:]).members
                 where !resizeStates.contains(state.string ?? "") {
@@ -69,6 +77,38 @@ extension StatusRules {
                 }
             }
         }
+    }
+
+    /// A claim asks for storage, or for what a vendor offers.
+    private static func validate(claimed name: String, _ v: inout Validation) {
+        v.check(name, is: .qualifiedName)
+        guard name != "storage", !ResourceNames.isVendors(name) else { return }
+        v.notSupported(.string(name), ["storage"])
+    }
+
+    /// Of FlowSchemas and priority levels.
+    @Sendable static func validateFlowControl(
+        _ document: JSON, _ old: JSON, _ v: inout Validation
+    ) {
+        let status = document["status"] ?? [:]
+        v.at("status") { v in
+            PodRules.validateUnique("conditions", by: "type", of: status, &v)
+            v.each("conditions", of: status) { v, condition in
+                if condition.text("type").isEmpty { v.at("type") { $0.required() } }
+            }
+        }
+    }
+
+    @Sendable static func validatePolicy(_ document: JSON, _ old: JSON, _ v: inout Validation) {
+        let status = document["status"] ?? [:]
+        v.at(["status", "typeChecking"]) { v in
+            v.each("expressionWarnings", of: status["typeChecking"] ?? [:]) { v, warning in
+                for name in ["fieldRef", "warning"] where warning.text(name).isEmpty {
+                    v.at(name) { $0.required() }
+                }
+            }
+        }
+        v.at("status") { ConditionRules.validate(status, &$0) }
     }
 
     @Sendable static func validateService(_ document: JSON, _ old: JSON, _ v: inout Validation) {
@@ -110,9 +150,7 @@ extension StatusRules {
         let name = entry.text("hostname")
         guard !name.isEmpty else { return }
         v.at("hostname") { v in
-            for fault in StringFormat.dnsSubdomain.faults(of: name) {
-                v.invalid(.string(name), fault)
-            }
+            v.check(name, is: .dnsSubdomain)
             if StringFormat.ipAddress.faults(of: name).isEmpty {
                 v.invalid(.string(name), "must be a DNS name, not an IP address")
             }

@@ -19,6 +19,7 @@ struct JobStatusRules {
             rules.validateTimes(&v)
             rules.validateEnd(&v)
             rules.validateIndexes(&v)
+            rules.validateUncounted(&v)
         }
     }
 
@@ -137,7 +138,30 @@ struct JobStatusRules {
         }
     }
 
+    /// A Pod is counted once, as what it has ended as.
+    private func validateUncounted(_ v: inout Validation) {
+        var seen: Set<String> = []
+        v.at("uncountedTerminatedPods") { v in
+            for list in ["succeeded", "failed"] {
+                v.each(list, of: status["uncountedTerminatedPods"] ?? [:]) { v, uid in
+                    if uid == "" {
+                        v.invalid(uid, "must not be empty")
+                    } else if !seen.insert(uid.string ?? "").inserted {
+                        v.duplicate(uid)
+                    }
+                }
+            }
+        }
+    }
+
     private func validateIndexes(_ v: inout Validation) {
+        for name in ["completedIndexes", "failedIndexes"] where isIndexed && changes(field: name) {
+            do {
+                _ = try JobIndexes.count(in: status.text(name), below: spec.count("completions"))
+            } catch {
+                v.at(name) { $0.invalid(status[name], "error parsing \(name): \(error)") }
+            }
+        }
         if !status.text("completedIndexes").isEmpty, !isIndexed {
             v.at("completedIndexes") {
                 $0.invalid(

@@ -35,14 +35,14 @@ enum PodStatusRules {
         v.at("status") { v in
             let nominated = status.text("nominatedNodeName")
             if nominated != before.text("nominatedNodeName"), !nominated.isEmpty {
-                for fault in StringFormat.dnsSubdomain.faults(of: nominated) {
-                    v.at("nominatedNodeName") { $0.invalid(.string(nominated), fault) }
-                }
+                v.at("nominatedNodeName") { $0.check(nominated, is: .dnsSubdomain) }
             }
             if status["qosClass"] != before["qosClass"] {
                 v.at("qosClass") { $0.invalid(status["qosClass"], "field is immutable") }
             }
+            StatusRules.validateNotNegative(["observedGeneration"], of: status, &v)
             validateStates(document, before, &v)
+            validateClaims(document, &v)
             validateAddresses(status, "podIPs", &v)
             if let first = status.list("hostIPs").first?["ip"], first != status["hostIP"] {
                 v.at("hostIPs", 0) { v in
@@ -56,10 +56,21 @@ enum PodStatusRules {
     private static func validateConditions(_ status: JSON, _ v: inout Validation) {
         v.each("conditions", of: status) { v, condition in
             let type = condition.text("type")
-            for fault in StringFormat.qualifiedName.faults(of: type) {
-                v.at("Type") { $0.invalid(.string(type), fault) }
+            v.at("Type") { $0.check(type, is: .qualifiedName) }
+        }
+    }
+
+    private static func validateClaims(_ document: JSON, _ v: inout Validation) {
+        let (status, list) = (document["status"] ?? [:], "resourceClaimStatuses")
+        let claims = first(of: document["spec"]?.list("resourceClaims") ?? [], by: "name")
+        v.each(list, of: status) { v, claim in
+            guard claims[claim.text("name")] == nil else { return }
+            v.at("name") {
+                $0.invalid(
+                    claim["name"], "must match the name of an entry in `spec.resourceClaims`")
             }
         }
+        PodRules.validateUnique(list, by: "name", of: status, &v)
     }
 
     /// The elements by a member, of equal ones the first.
@@ -125,9 +136,7 @@ enum PodStatusRules {
         var seen: Set<String> = []
         v.each(list, of: status) { v, entry in
             let address = entry.text("ip")
-            for fault in StringFormat.ipAddress.faults(of: address) {
-                v.invalid(.string(address), fault)
-            }
+            v.check(address, is: .ipAddress)
             if !seen.insert(address).inserted { v.duplicate(entry) }
         }
         let later = addresses.filter { $0.contains(":") }.count

@@ -118,9 +118,7 @@ enum ConditionRules {
         v.each("conditions", of: status) { v, condition in
             let type = condition.text("type")
             if !types.insert(type).inserted { v.at("type") { $0.duplicate(.string(type)) } }
-            for fault in StringFormat.qualifiedName.faults(of: type) {
-                v.at("type") { $0.invalid(.string(type), fault) }
-            }
+            v.at("type") { $0.check(type, is: .qualifiedName) }
             let choices = ["False", "True", "Unknown"]
             if !choices.contains(condition.text("status")) {
                 v.at("status") { $0.notSupported(.string(condition.text("status")), choices) }

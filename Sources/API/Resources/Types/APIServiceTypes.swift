@@ -7,7 +7,7 @@ extension ApiregistrationV1 {
         "Says which server answers for a group version; its name is VERSION.GROUP."
     ) {
         MetaV1.header
-        Field("spec", apiServiceSpec, "The group version and where its server is.")
+        Field("spec", apiServiceSpec, "The group version and where its server is.", default: [:])
         Field("status", apiServiceStatus, "Whether the server answers.")
     }
 

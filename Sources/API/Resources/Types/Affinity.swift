@@ -80,7 +80,7 @@ extension CoreV1 {
     static let weightedPodAffinityTerm = ObjectSchema(
         .core, "WeightedPodAffinityTerm", "A rule that should hold."
     ) {
-        Field("podAffinityTerm", podAffinityTerm, "The rule.", required: true)
+        Field("podAffinityTerm", podAffinityTerm, "The rule.", required: true, default: [:])
         Field("weight", .int32, "How much it counts.", required: true, default: 0)
     }
 

@@ -7,8 +7,12 @@ extension AutoscalingV2 {
         "Keeps the number of Pods in step with their load."
     ) {
         MetaV1.header
-        Field("spec", horizontalPodAutoscalerSpec, "What is scaled, by what and how far.")
-        Field("status", horizontalPodAutoscalerStatus, "What the autoscaler sees and does.")
+        Field(
+            "spec", horizontalPodAutoscalerSpec, "What is scaled, by what and how far.",
+            default: [:])
+        Field(
+            "status", horizontalPodAutoscalerStatus, "What the autoscaler sees and does.",
+            default: [:])
     }
 
     static let horizontalPodAutoscalerSpec = ObjectSchema(
@@ -18,7 +22,9 @@ extension AutoscalingV2 {
         Field("maxReplicas", .int32, "The most Pods.", required: true, default: 0)
         Field("metrics", .atomicList(metricSpec), "What the load is; the highest result counts.")
         Field("minReplicas", .int32, "The fewest Pods.", default: 1)
-        Field("scaleTargetRef", crossVersionObjectReference, "What is scaled.", required: true)
+        Field(
+            "scaleTargetRef", crossVersionObjectReference, "What is scaled.", required: true,
+            default: [:])
     }
 
     static let crossVersionObjectReference = ObjectSchema(
@@ -92,7 +98,7 @@ extension AutoscalingV2 {
         Field(
             "name", .string, "Name of the resource.", required: true,
             missing: "must specify a resource name")
-        Field("target", metricTarget, "What it should be.", required: true)
+        Field("target", metricTarget, "What it should be.", required: true, default: [:])
     }
 
     static let containerResourceMetricSource = ObjectSchema(
@@ -105,29 +111,31 @@ extension AutoscalingV2 {
         Field(
             "name", .string, "Name of the resource.", required: true,
             missing: "must specify a resource name")
-        Field("target", metricTarget, "What it should be.", required: true)
+        Field("target", metricTarget, "What it should be.", required: true, default: [:])
     }
 
     static let podsMetricSource = ObjectSchema(
         .autoscalingV2, "PodsMetricSource", "A number of every Pod."
     ) {
-        Field("metric", metricIdentifier, "The metric.", required: true)
-        Field("target", metricTarget, "What it should be.", required: true)
+        Field("metric", metricIdentifier, "The metric.", required: true, default: [:])
+        Field("target", metricTarget, "What it should be.", required: true, default: [:])
     }
 
     static let objectMetricSource = ObjectSchema(
         .autoscalingV2, "ObjectMetricSource", "A number of one object."
     ) {
-        Field("describedObject", crossVersionObjectReference, "The object.", required: true)
-        Field("metric", metricIdentifier, "The metric.", required: true)
-        Field("target", metricTarget, "What it should be.", required: true)
+        Field(
+            "describedObject", crossVersionObjectReference, "The object.", required: true,
+            default: [:])
+        Field("metric", metricIdentifier, "The metric.", required: true, default: [:])
+        Field("target", metricTarget, "What it should be.", required: true, default: [:])
     }
 
     static let externalMetricSource = ObjectSchema(
         .autoscalingV2, "ExternalMetricSource", "A number from outside the cluster."
     ) {
-        Field("metric", metricIdentifier, "The metric.", required: true)
-        Field("target", metricTarget, "What it should be.", required: true)
+        Field("metric", metricIdentifier, "The metric.", required: true, default: [:])
+        Field("target", metricTarget, "What it should be.", required: true, default: [:])
     }
 
     static let horizontalPodAutoscalerStatus = ObjectSchema(
@@ -177,7 +185,7 @@ extension AutoscalingV2 {
     static let resourceMetricStatus = ObjectSchema(
         .autoscalingV2, "ResourceMetricStatus", "A resource of every Pod."
     ) {
-        Field("current", metricValueStatus, "What it is.", required: true)
+        Field("current", metricValueStatus, "What it is.", required: true, default: [:])
         Field("name", .string, "Name of the resource.", required: true)
     }
 
@@ -186,29 +194,31 @@ extension AutoscalingV2 {
         "A resource of one container in every Pod."
     ) {
         Field("container", .string, "Name of the container.", required: true)
-        Field("current", metricValueStatus, "What it is.", required: true)
+        Field("current", metricValueStatus, "What it is.", required: true, default: [:])
         Field("name", .string, "Name of the resource.", required: true)
     }
 
     static let podsMetricStatus = ObjectSchema(
         .autoscalingV2, "PodsMetricStatus", "A number of every Pod."
     ) {
-        Field("current", metricValueStatus, "What it is.", required: true)
-        Field("metric", metricIdentifier, "The metric.", required: true)
+        Field("current", metricValueStatus, "What it is.", required: true, default: [:])
+        Field("metric", metricIdentifier, "The metric.", required: true, default: [:])
     }
 
     static let objectMetricStatus = ObjectSchema(
         .autoscalingV2, "ObjectMetricStatus", "A number of one object."
     ) {
-        Field("current", metricValueStatus, "What it is.", required: true)
-        Field("describedObject", crossVersionObjectReference, "The object.", required: true)
-        Field("metric", metricIdentifier, "The metric.", required: true)
+        Field("current", metricValueStatus, "What it is.", required: true, default: [:])
+        Field(
+            "describedObject", crossVersionObjectReference, "The object.", required: true,
+            default: [:])
+        Field("metric", metricIdentifier, "The metric.", required: true, default: [:])
     }
 
     static let externalMetricStatus = ObjectSchema(
         .autoscalingV2, "ExternalMetricStatus", "A number from outside the cluster."
     ) {
-        Field("current", metricValueStatus, "What it is.", required: true)
-        Field("metric", metricIdentifier, "The metric.", required: true)
+        Field("current", metricValueStatus, "What it is.", required: true, default: [:])
+        Field("metric", metricIdentifier, "The metric.", required: true, default: [:])
     }
 }

@@ -7,8 +7,10 @@ extension AutoscalingV1 {
         "Keeps the number of Pods in step with the CPU that they use."
     ) {
         MetaV1.header
-        Field("spec", horizontalPodAutoscalerSpec, "What is scaled and how far.")
-        Field("status", horizontalPodAutoscalerStatus, "What the autoscaler sees and does.")
+        Field("spec", horizontalPodAutoscalerSpec, "What is scaled and how far.", default: [:])
+        Field(
+            "status", horizontalPodAutoscalerStatus, "What the autoscaler sees and does.",
+            default: [:])
     }
 
     static let horizontalPodAutoscalerSpec = ObjectSchema(
@@ -16,7 +18,9 @@ extension AutoscalingV1 {
     ) {
         Field("maxReplicas", .int32, "The most Pods.", required: true, default: 0)
         Field("minReplicas", .int32, "The fewest Pods.", default: 1)
-        Field("scaleTargetRef", crossVersionObjectReference, "What is scaled.", required: true)
+        Field(
+            "scaleTargetRef", crossVersionObjectReference, "What is scaled.", required: true,
+            default: [:])
         Field(
             "targetCPUUtilizationPercentage", .int32,
             "How much of the requested CPU the Pods should use, in percent.")
@@ -37,8 +41,10 @@ extension AutoscalingV1 {
         Field(
             "currentCPUUtilizationPercentage", .int32,
             "How much of the requested CPU the Pods use, in percent.")
-        Field("currentReplicas", .int32, "How many Pods there were when it looked last.")
-        Field("desiredReplicas", .int32, "How many there should be.")
+        Field(
+            "currentReplicas", .int32, "How many Pods there were when it looked last.",
+            required: true)
+        Field("desiredReplicas", .int32, "How many there should be.", required: true)
         Field("lastScaleTime", .time, "When it changed the number last.")
         Field("observedGeneration", .int64, "The generation that it has seen.")
     }

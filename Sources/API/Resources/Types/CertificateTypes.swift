@@ -8,7 +8,7 @@ extension CertificatesV1 {
         MetaV1.header
         Field(
             "spec", certificateSigningRequestSpec, "What is asked for; it never changes.",
-            required: true)
+            required: true, default: [:])
         Field("status", certificateSigningRequestStatus, "The decision and the certificate.")
     }
 

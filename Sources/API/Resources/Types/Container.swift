@@ -87,7 +87,9 @@ extension CoreV1 {
     static let containerPort = ObjectSchema(
         .core, "ContainerPort", "A port that a container listens on."
     ) {
-        Field("containerPort", .port, "Number of the port in the Pod.", required: true)
+        Field(
+            "containerPort", .integer32(0...65_535), "Number of the port in the Pod.",
+            required: true)
         Field("hostIP", .string, "Address of the machine to bind the host port to.")
         Field(
             "hostPort", .integer32(0...65_535),

@@ -6,8 +6,8 @@ extension CoreV1 {
         .core, "Namespace", "A room for names, which keeps groups of objects apart."
     ) {
         MetaV1.header
-        Field("spec", namespaceSpec, "What must happen before the namespace goes.")
-        Field("status", namespaceStatus, "Whether the namespace is in use or going.")
+        Field("spec", namespaceSpec, "What must happen before the namespace goes.", default: [:])
+        Field("status", namespaceStatus, "Whether the namespace is in use or going.", default: [:])
     }
 
     static let namespaceSpec = ObjectSchema(
@@ -81,7 +81,7 @@ extension CoreV1 {
         Field("count", .int32, "How often it happened.")
         Field("eventTime", .microTime, "When it was first seen.")
         Field("firstTimestamp", .time, "When it was first recorded.")
-        Field("involvedObject", objectReference, "The object that it happened to.")
+        Field("involvedObject", objectReference, "The object that it happened to.", default: [:])
         Field("lastTimestamp", .time, "When it last happened.")
         Field("message", .string, "What happened, for people.")
         Field("reason", .string, "What happened, in one word.")

@@ -28,7 +28,7 @@ extension BatchV1 {
     static let jobTemplateSpec = ObjectSchema(
         .batch, "JobTemplateSpec", "The Job that a CronJob makes."
     ) {
-        Field("metadata", MetaV1.objectMeta, "Labels and annotations of the Jobs.")
+        Field("metadata", MetaV1.objectMeta, "Labels and annotations of the Jobs.", default: [:])
         Field("spec", jobSpec, "What the Jobs run.", default: [:])
     }
 

@@ -7,7 +7,7 @@ extension AppsV1 {
     ) {
         MetaV1.header
         Field("spec", daemonSetSpec, "Which Pod, and how it is changed.", default: [:])
-        Field("status", daemonSetStatus, "How far the DaemonSet is.")
+        Field("status", daemonSetStatus, "How far the DaemonSet is.", default: [:])
     }
 
     static let daemonSetSpec = ObjectSchema(

@@ -8,7 +8,7 @@ extension PolicyV1 {
     ) {
         MetaV1.header
         Field("spec", podDisruptionBudgetSpec, "Which Pods, and how many must stay.", default: [:])
-        Field("status", podDisruptionBudgetStatus, "How many may go now.")
+        Field("status", podDisruptionBudgetStatus, "How many may go now.", default: [:])
     }
 
     static let podDisruptionBudgetSpec = ObjectSchema(

@@ -18,7 +18,7 @@ extension DiscoveryV1 {
             "addresses", .list(of: .string, ListMerge(.set)),
             "Its addresses; clients use the first.", required: true,
             missing: "must contain at least 1 address")
-        Field("conditions", endpointConditions, "Whether it serves.")
+        Field("conditions", endpointConditions, "Whether it serves.", default: [:])
         Field("deprecatedTopology", .stringMap, "Labels of its place, in an older form.")
         Field("hints", endpointHints, "Who should use it.")
         Field("hostname", .string(.dnsLabel), "Its host name.")

@@ -21,7 +21,7 @@ extension FlowcontrolV1 {
             "Of several schemas that choose a request, the lowest number counts.", default: 1_000)
         Field(
             "priorityLevelConfiguration", priorityLevelConfigurationReference,
-            "Where the requests wait.", required: true)
+            "Where the requests wait.", required: true, default: [:])
         Field("rules", .atomicList(policyRulesWithSubjects), "The requests; one must match.")
     }
 
@@ -37,7 +37,7 @@ extension FlowcontrolV1 {
         .flowcontrol, "PriorityLevelConfigurationReference", "Names a priority level."
     ) {
         Field(
-            "name", .string, "Name of the level.", required: true,
+            "name", .string(.dnsSubdomain), "Name of the level.", required: true,
             missing: "must reference a priority level")
     }
 
@@ -55,10 +55,10 @@ extension FlowcontrolV1 {
         .flowcontrol, "NonResourcePolicyRule", "Requests to plain paths."
     ) {
         Field(
-            "nonResourceURLs", .strings, "The paths; * at the end for all below.", required: true,
+            "nonResourceURLs", .stringSet, "The paths; * at the end for all below.", required: true,
             missing: "nonResourceURLs must contain at least one value")
         Field(
-            "verbs", .strings, "The verbs; * for all.", required: true,
+            "verbs", .stringSet, "The verbs; * for all.", required: true,
             missing: "verbs must contain at least one value")
     }
 
@@ -66,15 +66,15 @@ extension FlowcontrolV1 {
         .flowcontrol, "ResourcePolicyRule", "Requests to resources."
     ) {
         Field(
-            "apiGroups", .strings, "Their groups; * for all.", required: true,
+            "apiGroups", .stringSet, "Their groups; * for all.", required: true,
             missing: "resource rules must supply at least one api group")
         Field("clusterScope", .boolean, "Whether requests without a namespace match.")
-        Field("namespaces", .strings, "Their namespaces; * for all.")
+        Field("namespaces", .stringSet, "Their namespaces; * for all.")
         Field(
-            "resources", .strings, "The resources; * for all.", required: true,
+            "resources", .stringSet, "The resources; * for all.", required: true,
             missing: "resource rules must supply at least one resource")
         Field(
-            "verbs", .strings, "The verbs; * for all.", required: true,
+            "verbs", .stringSet, "The verbs; * for all.", required: true,
             missing: "verbs must contain at least one value")
     }
 
@@ -168,7 +168,7 @@ extension FlowcontrolV1 {
             "How much of its share others may use while it does not.", default: 0)
         Field(
             "limitResponse", limitResponse, "What happens to requests beyond the bound.",
-            default: ["type": "Reject"])
+            default: [:])
         Field(
             "nominalConcurrencyShares", .count32, "Its share beside the other levels.",
             default: 30)

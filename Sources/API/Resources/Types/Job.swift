@@ -135,7 +135,7 @@ extension BatchV1 {
     static let uncountedTerminatedPods = ObjectSchema(
         .batch, "UncountedTerminatedPods", "Pods that have ended and are not counted yet."
     ) {
-        Field("failed", .list(of: .string, ListMerge(.set)), "UIDs of those that failed.")
-        Field("succeeded", .list(of: .string, ListMerge(.set)), "UIDs of those that succeeded.")
+        Field("failed", .stringSet, "UIDs of those that failed.")
+        Field("succeeded", .stringSet, "UIDs of those that succeeded.")
     }
 }

@@ -16,7 +16,7 @@ extension NetworkingV1 {
         Field("ingress", .atomicList(networkPolicyIngressRule), "What may come in.")
         Field(
             "podSelector", MetaV1.labelSelector,
-            "Selects the Pods; all of the namespace when empty.")
+            "Selects the Pods; all of the namespace when empty.", default: [:])
         Field(
             "policyTypes", .list(of: .choice(["Ingress", "Egress"]), .atomic),
             "Which directions the policy is about.")

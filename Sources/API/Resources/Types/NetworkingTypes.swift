@@ -6,8 +6,8 @@ extension NetworkingV1 {
         .networking, "Ingress", "Brings HTTP from outside to Services."
     ) {
         MetaV1.header
-        Field("spec", ingressSpec, "Which requests go where.")
-        Field("status", ingressStatus, "Where the Ingress can be reached.")
+        Field("spec", ingressSpec, "Which requests go where.", default: [:])
+        Field("status", ingressStatus, "Where the Ingress can be reached.", default: [:])
     }
 
     static let ingressSpec = ObjectSchema(.networking, "IngressSpec", "Which requests go where.") {
@@ -26,7 +26,7 @@ extension NetworkingV1 {
         .networking, "IngressServiceBackend", "A port of a Service."
     ) {
         Field("name", .string, "Name of the Service.", required: true)
-        Field("port", serviceBackendPort, "The port.")
+        Field("port", serviceBackendPort, "The port.", default: [:])
     }
 
     static let serviceBackendPort = ObjectSchema(
@@ -59,7 +59,8 @@ extension NetworkingV1 {
         .networking, "HTTPIngressPath", "Where requests to a path go."
     ) {
         Field(
-            "backend", .object(ingressBackend), "Where they go.", required: true, mayBeEmpty: true)
+            "backend", .object(ingressBackend), "Where they go.", required: true, mayBeEmpty: true,
+            default: [:])
         Field("path", .string, "The path.")
         Field(
             "pathType", .choice(["Exact", "ImplementationSpecific", "Prefix"]),
@@ -69,7 +70,7 @@ extension NetworkingV1 {
     static let ingressStatus = ObjectSchema(
         .networking, "IngressStatus", "Where an Ingress can be reached."
     ) {
-        Field("loadBalancer", ingressLoadBalancerStatus, "Its addresses.")
+        Field("loadBalancer", ingressLoadBalancerStatus, "Its addresses.", default: [:])
     }
 
     static let ingressLoadBalancerStatus = ObjectSchema(
@@ -98,7 +99,7 @@ extension NetworkingV1 {
         .networking, "IngressClass", "A kind of Ingress, and who serves it."
     ) {
         MetaV1.header
-        Field("spec", ingressClassSpec, "Who serves it.")
+        Field("spec", ingressClassSpec, "Who serves it.", default: [:])
     }
 
     static let ingressClassSpec = ObjectSchema(
@@ -113,7 +114,7 @@ extension NetworkingV1 {
     static let ingressClassParametersReference = ObjectSchema(
         .networking, "IngressClassParametersReference", "Names an object with settings."
     ) {
-        Field("apiGroup", .string, "Group of the object.")
+        Field("apiGroup", .string(.dnsSubdomain), "Group of the object.")
         Field("kind", .string(.pathSegment), "Kind of the object.", required: true)
         Field("name", .string(.pathSegment), "Name of the object.", required: true)
         Field("namespace", .string, "Namespace of the object.")
@@ -124,7 +125,7 @@ extension NetworkingV1 {
         .networking, "ServiceCIDR", "A block of addresses for Services."
     ) {
         MetaV1.header
-        Field("spec", serviceCIDRSpec, "The block.")
+        Field("spec", serviceCIDRSpec, "The block.", default: [:])
         Field("status", serviceCIDRStatus, "Whether it is in use.")
     }
 

@@ -5,7 +5,7 @@ extension CoreV1 {
     static let node = ObjectSchema(.core, "Node", "A machine that runs Pods.") {
         MetaV1.header
         Field("spec", nodeSpec, "How the Node is to be used.", default: [:])
-        Field("status", nodeStatus, "What the machine has and how it fares.")
+        Field("status", nodeStatus, "What the machine has and how it fares.", default: [:])
     }
 
     static let nodeSpec = ObjectSchema(.core, "NodeSpec", "How a Node is to be used.") {
@@ -42,11 +42,13 @@ extension CoreV1 {
         Field("capacity", .quantities, "Resources that the machine has.")
         Field("conditions", .list(nodeCondition, by: "type"), "What is true of the machine now.")
         Field("config", nodeConfigStatus, "No longer used.")
-        Field("daemonEndpoints", nodeDaemonEndpoints, "Where the machine's daemons listen.")
+        Field(
+            "daemonEndpoints", nodeDaemonEndpoints, "Where the machine's daemons listen.",
+            default: [:])
         Field("declaredFeatures", .strings, "Features of the kubelet that matter to the scheduler.")
         Field("features", nodeFeatures, "What the container runtime can do.")
         Field("images", .atomicList(containerImage), "Images that the machine has.")
-        Field("nodeInfo", nodeSystemInfo, "What the machine is and runs.")
+        Field("nodeInfo", nodeSystemInfo, "What the machine is and runs.", default: [:])
         Field("phase", .string, "No longer used.")
         Field(
             "runtimeHandlers", .atomicList(nodeRuntimeHandler),
@@ -85,7 +87,7 @@ extension CoreV1 {
     static let nodeDaemonEndpoints = ObjectSchema(
         .core, "NodeDaemonEndpoints", "Where a machine's daemons listen."
     ) {
-        Field("kubeletEndpoint", daemonEndpoint, "Where the kubelet listens.")
+        Field("kubeletEndpoint", daemonEndpoint, "Where the kubelet listens.", default: [:])
     }
 
     static let daemonEndpoint = ObjectSchema(.core, "DaemonEndpoint", "Where a daemon listens.") {
@@ -134,7 +136,7 @@ extension CoreV1 {
         .core, "NodeRuntimeHandler", "A way in which a machine can run containers."
     ) {
         Field("features", nodeRuntimeHandlerFeatures, "What it can do.")
-        Field("name", .string, "Its name; empty for the default one.")
+        Field("name", .string, "Its name; empty for the default one.", default: "")
     }
 
     static let nodeRuntimeHandlerFeatures = ObjectSchema(

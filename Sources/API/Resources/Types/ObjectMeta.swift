@@ -77,8 +77,7 @@ enum MetaV1 {
         .meta, "LabelSelectorRequirement", "A demand on one label."
     ) {
         Field("key", .string, "The label's name.", required: true)
-        Field(
-            "operator", .string, "In, NotIn, Exists or DoesNotExist.", required: true)
+        Field("operator", .string, "In, NotIn, Exists or DoesNotExist.", required: true)
         Field("values", .strings, "What In and NotIn compare with; empty for the others.")
     }
 

@@ -6,8 +6,9 @@ extension CoreV1 {
         .core, "PersistentVolumeClaim", "Asks for storage that outlives Pods."
     ) {
         MetaV1.header
-        Field("spec", persistentVolumeClaimSpec, "The storage that is asked for.")
-        Field("status", persistentVolumeClaimStatus, "The storage that the claim has.")
+        Field("spec", persistentVolumeClaimSpec, "The storage that is asked for.", default: [:])
+        Field(
+            "status", persistentVolumeClaimStatus, "The storage that the claim has.", default: [:])
     }
 
     static let persistentVolumeClaimStatus = ObjectSchema(
@@ -23,7 +24,9 @@ extension CoreV1 {
         Field(
             "currentVolumeAttributesClassName", .string, "The class of the volume's settings now.")
         Field("modifyVolumeStatus", modifyVolumeStatus, "How far a change of the settings is.")
-        Field("phase", .choice(["Bound", "Lost", "Pending"]), "Whether the claim has a volume.")
+        Field(
+            "phase", .choice(["Bound", "Lost", "Pending"]), "Whether the claim has a volume.",
+            default: "Pending")
     }
 
     static let persistentVolumeClaimCondition = ObjectSchema(
@@ -47,8 +50,8 @@ extension CoreV1 {
     static let persistentVolume = ObjectSchema(.core, "PersistentVolume", "Storage in the cluster."
     ) {
         MetaV1.header
-        Field("spec", persistentVolumeSpec, "What the storage is.")
-        Field("status", persistentVolumeStatus, "Whether the storage is in use.")
+        Field("spec", persistentVolumeSpec, "What the storage is.", default: [:])
+        Field("status", persistentVolumeStatus, "Whether the storage is in use.", default: [:])
     }
 
     static let persistentVolumeStatus = ObjectSchema(
@@ -58,7 +61,7 @@ extension CoreV1 {
         Field("message", .string, "Why, for people.")
         Field(
             "phase", .choice(["Available", "Bound", "Failed", "Pending", "Released"]),
-            "Whether a claim has the volume.")
+            "Whether a claim has the volume.", default: "Pending")
         Field("reason", .string, "Why, in one word.")
     }
 
@@ -107,6 +110,13 @@ extension CoreV1 {
         Field("readOnly", .boolean, "Whether nobody may write.")
         Field("volumeAttributes", .stringMap, "Settings of the volume.")
         Field("volumeHandle", .string, "The volume, as the driver calls it.", required: true)
+    }
+
+    static let flexPersistentVolumeSource = ObjectSchema(
+        .core, "FlexPersistentVolumeSource", "A volume that a program on the machine mounts."
+    ) {
+        flexVolumeSource.fields.filter { $0.name != "secretRef" }
+        Field("secretRef", secretReference, "Secret for the program.")
     }
 
     static let iscsiPersistentVolumeSource = ObjectSchema(

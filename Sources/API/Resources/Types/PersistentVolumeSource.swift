@@ -11,6 +11,7 @@ extension CoreV1 {
     static let persistentVolumeSources: [Field] = [
         Field("csi", csiPersistentVolumeSource, "A volume of a storage driver."),
         Field("fc", fcVolumeSource, "A Fibre Channel device."),
+        Field("flexVolume", flexPersistentVolumeSource, "A volume that a program mounts."),
         Field("hostPath", hostPathVolumeSource, "A path of whichever machine the Pod is on."),
         Field("iscsi", iscsiPersistentVolumeSource, "An iSCSI device."),
         Field("local", localVolumeSource, "A folder or device of one machine."),

@@ -188,7 +188,7 @@ extension CoreV1 {
     static let podTemplateSpec = ObjectSchema(
         .core, "PodTemplateSpec", "The Pod that a controller makes copies of."
     ) {
-        Field("metadata", MetaV1.objectMeta, "Labels and annotations of the copies.")
-        Field("spec", podSpec, "What the copies run.")
+        Field("metadata", MetaV1.objectMeta, "Labels and annotations of the copies.", default: [:])
+        Field("spec", podSpec, "What the copies run.", default: [:])
     }
 }

@@ -120,13 +120,15 @@ extension CoreV1 {
         Field("containerID", .string, "Identity of the container, as runtime://identity.")
         Field("image", .string, "The image that runs.", required: true)
         Field("imageID", .string, "Identity of that image.", required: true)
-        Field("lastState", containerState, "How the container ended before it was started again.")
+        Field(
+            "lastState", containerState, "How the container ended before it was started again.",
+            default: [:])
         Field("name", .string, "Name of the container.", required: true)
         Field("ready", .boolean, "Whether the container can serve.", required: true)
         Field("resources", resourceRequirements, "Resources that are in force.")
         Field("restartCount", .int32, "How often the container was started again.", required: true)
         Field("started", .boolean, "Whether the startup probe and the postStart hook are through.")
-        Field("state", containerState, "What the container does now.")
+        Field("state", containerState, "What the container does now.", default: [:])
         Field("stopSignal", .string, "The signal that tells the container to end.")
         Field("user", containerUser, "User of the first process.")
         Field(

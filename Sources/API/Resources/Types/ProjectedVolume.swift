@@ -88,7 +88,7 @@ extension CoreV1 {
             "dataSource", typedLocalObjectReference,
             "What the volume begins with, in the same namespace.")
         Field("dataSourceRef", typedObjectReference, "What the volume begins with.")
-        Field("resources", volumeResourceRequirements, "How much storage is needed.")
+        Field("resources", volumeResourceRequirements, "How much storage is needed.", default: [:])
         Field("selector", MetaV1.labelSelector, "Selects among volumes.")
         Field("storageClassName", .string, "The class of storage.")
         Field("volumeAttributesClassName", .string, "The class of the volume's settings.")

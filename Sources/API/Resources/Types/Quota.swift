@@ -7,7 +7,7 @@ extension CoreV1 {
     ) {
         MetaV1.header
         Field("spec", resourceQuotaSpec, "The bounds.", default: [:])
-        Field("status", resourceQuotaStatus, "The bounds in effect and what is used.")
+        Field("status", resourceQuotaStatus, "The bounds in effect and what is used.", default: [:])
     }
 
     static let resourceQuotaSpec = ObjectSchema(
@@ -48,7 +48,7 @@ extension CoreV1 {
         .core, "LimitRange", "Bounds and defaults for each object in a namespace."
     ) {
         MetaV1.header
-        Field("spec", limitRangeSpec, "The bounds and defaults.")
+        Field("spec", limitRangeSpec, "The bounds and defaults.", default: [:])
     }
 
     static let limitRangeSpec = ObjectSchema(

@@ -7,8 +7,8 @@ extension CoreV1 {
         "Keeps a number of copies of a Pod running; ReplicaSets have taken its place."
     ) {
         MetaV1.header
-        Field("spec", replicationControllerSpec, "Which Pods and how many.")
-        Field("status", replicationControllerStatus, "How many Pods there are.")
+        Field("spec", replicationControllerSpec, "Which Pods and how many.", default: [:])
+        Field("status", replicationControllerStatus, "How many Pods there are.", default: [:])
     }
 
     static let replicationControllerSpec = ObjectSchema(
@@ -51,6 +51,6 @@ extension CoreV1 {
         .core, "PodTemplate", "A Pod to make copies of, kept by itself."
     ) {
         MetaV1.header
-        Field("template", podTemplateSpec, "The Pod.")
+        Field("template", podTemplateSpec, "The Pod.", default: [:])
     }
 }

@@ -1,3 +1,5 @@
+import JSON
+
 /// Roles, and who has them.
 extension RBACV1 {
     static let role = ObjectSchema(.rbac, "Role", "What may be done in a namespace.") {
@@ -37,7 +39,7 @@ extension RBACV1 {
         .rbac, "RoleBinding", "Gives a role to somebody in a namespace."
     ) {
         MetaV1.header
-        Field("roleRef", roleRef, "The role; it never changes.", required: true)
+        Field("roleRef", roleRef, "The role; it never changes.", required: true, default: [:])
         Field("subjects", .atomicList(subject), "Who has the role.")
     }
 
@@ -45,7 +47,7 @@ extension RBACV1 {
         .rbac, "ClusterRoleBinding", "Gives a ClusterRole to somebody in the whole cluster."
     ) {
         MetaV1.header
-        Field("roleRef", roleRef, "The role; it never changes.", required: true)
+        Field("roleRef", roleRef, "The role; it never changes.", required: true, default: [:])
         Field("subjects", .atomicList(subject), "Who has the role.")
     }
 

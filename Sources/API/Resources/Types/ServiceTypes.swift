@@ -6,8 +6,10 @@ extension CoreV1 {
         .core, "Service", "A name and address behind which Pods serve."
     ) {
         MetaV1.header
-        Field("spec", serviceSpec, "Which Pods serve, on which ports and how they are reached.")
-        Field("status", serviceStatus, "What load balancers say of the Service.")
+        Field(
+            "spec", serviceSpec, "Which Pods serve, on which ports and how they are reached.",
+            default: [:])
+        Field("status", serviceStatus, "What load balancers say of the Service.", default: [:])
     }
 
     static let serviceSpec = ObjectSchema(
@@ -92,7 +94,7 @@ extension CoreV1 {
         .core, "ServiceStatus", "What load balancers say of a Service."
     ) {
         Field("conditions", .list(MetaV1.condition, by: "type"), "What is true of the Service now.")
-        Field("loadBalancer", loadBalancerStatus, "State of the load balancer.")
+        Field("loadBalancer", loadBalancerStatus, "State of the load balancer.", default: [:])
     }
 
     static let loadBalancerStatus = ObjectSchema(

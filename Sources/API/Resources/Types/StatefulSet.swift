@@ -10,7 +10,7 @@ extension AppsV1 {
         Field(
             "spec", statefulSetSpec, "Which Pods, how many, and how they are changed.",
             default: [:])
-        Field("status", statefulSetStatus, "How far the StatefulSet is.")
+        Field("status", statefulSetStatus, "How far the StatefulSet is.", default: [:])
     }
 
     static let statefulSetSpec = ObjectSchema(
@@ -34,7 +34,9 @@ extension AppsV1 {
             "selector", MetaV1.labelSelector,
             "Selects the Pods; it must match the template's labels and never changes.",
             required: true)
-        Field("serviceName", .string, "The headless Service that gives the Pods their names.")
+        Field(
+            "serviceName", .string, "The headless Service that gives the Pods their names.",
+            default: "")
         Field(
             "template", CoreV1.podTemplateSpec, "The Pod to make copies of.", required: true,
             default: [:])
@@ -49,7 +51,7 @@ extension AppsV1 {
     static let statefulSetOrdinals = ObjectSchema(
         .apps, "StatefulSetOrdinals", "How Pods are numbered."
     ) {
-        Field("start", .count32, "The number of the first Pod.")
+        Field("start", .count32, "The number of the first Pod.", default: 0)
     }
 
     static let statefulSetPersistentVolumeClaimRetentionPolicy = ObjectSchema(
@@ -85,7 +87,7 @@ extension AppsV1 {
     static let statefulSetStatus = ObjectSchema(
         .apps, "StatefulSetStatus", "How far a StatefulSet is."
     ) {
-        Field("availableReplicas", .int32, "Pods that are available.")
+        Field("availableReplicas", .int32, "Pods that are available.", default: 0)
         Field("collisionCount", .int32, "How often the name of a new revision was taken.")
         Field(
             "conditions", .list(statefulSetCondition, by: "type"),

@@ -25,8 +25,10 @@ extension StorageV1 {
         .storage, "VolumeAttachment", "Asks for a volume to be attached to a Node."
     ) {
         MetaV1.header
-        Field("spec", volumeAttachmentSpec, "Which volume and which Node.", required: true)
-        Field("status", volumeAttachmentStatus, "Whether it is attached.")
+        Field(
+            "spec", volumeAttachmentSpec, "Which volume and which Node.", required: true,
+            default: [:])
+        Field("status", volumeAttachmentStatus, "Whether it is attached.", default: [:])
     }
 
     static let volumeAttachmentSpec = ObjectSchema(
@@ -34,7 +36,7 @@ extension StorageV1 {
     ) {
         Field("attacher", .string, "The driver.", required: true)
         Field("nodeName", .string(.dnsSubdomain), "Name of the Node.", required: true)
-        Field("source", volumeAttachmentSource, "The volume.", required: true)
+        Field("source", volumeAttachmentSource, "The volume.", required: true, default: [:])
     }
 
     static let volumeAttachmentSource = ObjectSchema(

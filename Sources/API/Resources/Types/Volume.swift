@@ -91,8 +91,8 @@ extension CoreV1 {
     static let persistentVolumeClaimTemplate = ObjectSchema(
         .core, "PersistentVolumeClaimTemplate", "A volume claim to make for a Pod."
     ) {
-        Field("metadata", MetaV1.objectMeta, "Labels and annotations of the claim.")
-        Field("spec", persistentVolumeClaimSpec, "What is claimed.", required: true)
+        Field("metadata", MetaV1.objectMeta, "Labels and annotations of the claim.", default: [:])
+        Field("spec", persistentVolumeClaimSpec, "What is claimed.", required: true, default: [:])
     }
 
     static let hostPathVolumeSource = ObjectSchema(

@@ -89,7 +89,7 @@ extension AppsV1 {
     ) {
         MetaV1.header
         Field("spec", replicaSetSpec, "Which Pods and how many.", default: [:])
-        Field("status", replicaSetStatus, "How many Pods there are.")
+        Field("status", replicaSetStatus, "How many Pods there are.", default: [:])
     }
 
     static let replicaSetSpec = ObjectSchema(.apps, "ReplicaSetSpec", "Which Pods and how many.") {

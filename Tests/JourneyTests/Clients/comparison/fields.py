@@ -194,6 +194,8 @@ class Subject:
         edits = "; ".join(f"{'.'.join(map(str, path))}={json.dumps(value)}"
                           for path, value in change)
         self.pair.judge(f"{verb} {self.title}: {edits}", *answers)
+        if self.pair.recording:
+            self.pair.recording.note(self, verb, change, *answers)
         return answers[0]
 
 

@@ -1,12 +1,15 @@
 """Usage: main.py KUBERNETES PODMESH CERTIFICATE KEY [KIND…]; the script `compare` calls it."""
 
+import os
 import sys
 import time
 from collections import Counter
 
+import definitions
 import fields
 import schemas
 import verbs
+from recording import Recording
 from servers import Server, difference
 
 
@@ -17,6 +20,7 @@ class Pair:
         self.theirs, self.ours, self.servers = theirs, ours, [theirs, ours]
         self.outcomes = Counter()
         self.shown = set()
+        self.recording = Recording(os.environ["RECORD"]) if "RECORD" in os.environ else None
 
     def tell(self, text):
         print(f"{text}…", file=sys.stderr)
@@ -49,6 +53,7 @@ def main(theirs, ours, certificate, key, *kinds):
     if not kinds:
         verbs.compare(pair)
         schemas.compare(pair)
+        definitions.compare(pair)
     fields.compare(pair, kinds)
     version = pair.theirs.ask("GET", "/version").body["gitVersion"]
     print(f"\n{pair.outcomes.total():,} questions to podmesh and Kubernetes {version}")

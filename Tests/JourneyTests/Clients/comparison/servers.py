@@ -54,6 +54,9 @@ def causes(answer):
 
 
 def leaves(value, path=""):
+    if isinstance(value, dict):
+        # Go writes null for a time or a list that is not set; podmesh leaves it out.
+        value = {name: member for name, member in value.items() if member is not None}
     if isinstance(value, dict) and value:
         return {line for name in value for line in leaves(value[name], f"{path}.{name}")}
     if isinstance(value, list) and value:
