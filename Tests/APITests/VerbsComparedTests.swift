@@ -90,6 +90,15 @@ import Testing
             ])
     }
 
+    /// Clients that validate by OpenAPI would refuse a definition in which a default is a text.
+    @Test mutating func `OpenAPI gives defaults in schemas no type`() throws {
+        let prefix = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1."
+        let types = try harness.expect(.get, "/openapi/v2", code: 200)["definitions"]
+        let field = types?[prefix + "JSONSchemaProps"]?["properties"]?["default"]
+        #expect(field?["$ref"] == .string("#/definitions/\(prefix)JSON"))
+        #expect(types?[prefix + "JSON"]?.object?.map(\.name) == ["description"])
+    }
+
     @Test mutating func `the maker owns neither the spec nor what the server chose`() throws {
         let service = try make("\(Self.core)/services", #"{"spec":{"ports":[{"port":80}]}}"#)
         #expect(service["spec"]?["ipFamilies"] == ["IPv4"])

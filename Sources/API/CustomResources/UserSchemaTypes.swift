@@ -30,7 +30,7 @@ extension ApiextensionsV1 {
         boundsOfValues
         extensions
         Field("description", .string, "What the value means.")
-        Field("example", .any, "A value that is good.")
+        Field("example", .any(.value), "A value that is good.")
         Field("externalDocs", externalDocumentation, "Where more is said.")
         Field("title", .string, "A short name for people.")
         Field("$ref", .string, "Not supported.")
@@ -45,7 +45,7 @@ extension ApiextensionsV1 {
 
     @FieldListBuilder private static var kindsOfValues: [Field] {
         Field("additionalProperties", .userSchema(.orFlag), "The members of a map.")
-        Field("default", .any, "What is filled in where the value is left out.")
+        Field("default", .any(.value), "What is filled in where the value is left out.")
         Field("items", .userSchema(.orSchemas), "The elements of a list.")
         Field("nullable", .boolean, "Whether null is a value, and not the same as none.")
         Field("properties", namedSchemas, "The fields of an object; others are pruned.")
@@ -55,7 +55,7 @@ extension ApiextensionsV1 {
     @FieldListBuilder private static var boundsOfValues: [Field] {
         Field("allOf", schemas, "The value must fit each of these.")
         Field("anyOf", schemas, "The value must fit at least one of these.")
-        Field("enum", .list(of: .any, .atomic), "The value must be one of these.")
+        Field("enum", .list(of: .any(.value), .atomic), "The value must be one of these.")
         Field("exclusiveMaximum", .boolean, "Whether the maximum itself is too large.")
         Field("exclusiveMinimum", .boolean, "Whether the minimum itself is too small.")
         Field("format", .string, "The form of a text or number, such as date-time or int32.")

@@ -154,7 +154,9 @@ struct OpenAPISchemas {
         case .quantity: return addScalar(.quantity, "Quantity")
         case .intOrString: return addScalar(.util, "IntOrString")
         case .time(let isMicro): return addScalar(.meta, isMicro ? "MicroTime" : "Time")
-        case .any: return addScalar(.meta, "FieldsV1")
+        case .any(.fields): return addScalar(.meta, "FieldsV1")
+        case .any(.object): return addScalar(.runtime, "RawExtension")
+        case .any(.value): return addScalar(.apiextensions, "JSON")
         case .userSchema(let form):
             add(ApiextensionsV1.userSchema)
             let name = APIPackage.apiextensions.definitionPrefix + form.rawValue
@@ -179,7 +181,8 @@ struct OpenAPISchemas {
             definitions[fullName] = switch name {
             case "Quantity": quantity
             case "IntOrString": intOrString
-            case "FieldsV1":
+            case "JSON": ["description": "Any value."]
+            case "FieldsV1", "RawExtension":
                 ["type": "object", "description": "Any document; its fields are not declared."]
             default:
                 [

@@ -149,11 +149,12 @@ struct Difference {
 
 extension Schema {
     fileprivate func member(_ name: String) -> Schema {
-        if case .object(let type) = self { type.field(name)?.schema ?? .any } else { .any }
+        guard case .object(let type) = self else { return .any(.value) }
+        return type.field(name)?.schema ?? .any(.value)
     }
 
     fileprivate var item: Schema {
-        if case .list(let element, _) = self { element } else { .any }
+        if case .list(let element, _) = self { element } else { .any(.value) }
     }
 
     /// The name of a field as Go spells it; the key of a map as it is.

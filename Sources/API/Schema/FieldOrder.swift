@@ -99,7 +99,7 @@ enum FieldOrder {
                 let first = firsts[path[..<step.endIndex], default: position]
                 firsts[path[..<step.endIndex]] = first
                 ranks.append(order.firstIndex(of: name) ?? order.count + first)
-                schema = type.field(name)?.schema ?? .any
+                schema = type.field(name)?.schema ?? .any(.value)
             case .list(let element, _):
                 ranks.append(Int(step) ?? 0)
                 schema = element

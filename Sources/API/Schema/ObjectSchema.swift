@@ -155,6 +155,8 @@ package enum APIPackage: Sendable {
     case settings, events, flowcontrol, admissionregistration, apiregistration
     case custom(prefix: String)
 
+    static let runtime = APIPackage.custom(prefix: "io.k8s.apimachinery.pkg.runtime.")
+
     var definitionPrefix: String {
         switch self {
         case .core: "io.k8s.api.core.v1."

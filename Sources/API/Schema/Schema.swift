@@ -22,10 +22,20 @@ package indirect enum Schema: Sendable {
     case bytes
     /// `metav1.Time` and `metav1.MicroTime`.
     case time(isMicro: Bool)
-    /// An object that is kept as it is, whatever it holds.
-    case any
+    /// A value that is kept as it is, whatever it holds.
+    case any(OpaqueType)
     /// A schema that a user wrote. Its type holds itself, so it is looked up when a value is there.
     case userSchema(UserSchemaForm)
+}
+
+/// Kubernetes' types of values that it does not look into.
+package enum OpaqueType: Sendable {
+    /// `FieldsV1`.
+    case fields
+    /// `RawExtension`.
+    case object
+    /// `JSON`, which need not be an object.
+    case value
 }
 
 /// Which integers Go's type of a field holds; it decides the text of decoding errors and OpenAPI's

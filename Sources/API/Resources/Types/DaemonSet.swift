@@ -79,7 +79,7 @@ extension AppsV1 {
         .apps, "ControllerRevision", "A state of an object's template, kept to go back to."
     ) {
         MetaV1.header
-        Field("data", .any, "The state.", atomic: true)
+        Field("data", .any(.object), "The state.", atomic: true)
         Field(
             "revision", .int64, "Its number; the newest is the highest.", required: true,
             default: 0)

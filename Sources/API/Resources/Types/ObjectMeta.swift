@@ -30,7 +30,7 @@ enum MetaV1 {
     ) {
         Field("apiVersion", .string, "Version in which the fields are written.")
         Field("fieldsType", .string, "Format of the field set; FieldsV1 is the only one.")
-        Field("fieldsV1", .any, "The fields, as a tree of their names.")
+        Field("fieldsV1", .any(.fields), "The fields, as a tree of their names.")
         Field("manager", .string, "Name of the manager.")
         Field("operation", .string, "Apply or Update.")
         Field("subresource", .string, "The subresource through which the fields were set.")
