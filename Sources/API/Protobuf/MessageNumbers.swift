@@ -35,24 +35,22 @@ package struct MessageNumbers: Sendable {
 
     /// Whether Go's JSON leaves out the zero of a field that is no message.
     func omitsZero(_ name: String) -> Bool {
-        entries.values.contains { entry in
-            switch entry.number {
-            case .plain: entry.name == name
-            case .kept: false
-            case .embedded(_, let inner): embedded(inner)?.omitsZero(name) ?? false
-            }
-        }
+        if case .plain = number(of: name) { true } else { false }
     }
 
     /// Whether a field is marked as ``FieldNumber/kept(_:)``.
     func keepsZero(_ name: String) -> Bool {
-        entries.values.contains { entry in
-            switch entry.number {
-            case .kept: entry.name == name
-            case .plain: false
-            case .embedded(_, let inner): embedded(inner)?.keepsZero(name) ?? false
+        if case .kept = number(of: name) { true } else { false }
+    }
+
+    /// Of a field of this message, or of one that is embedded in it.
+    private func number(of name: String) -> FieldNumber? {
+        entries.values.lazy.compactMap { entry in
+            guard case .embedded(_, let inner) = entry.number else {
+                return entry.name == name ? entry.number : nil
             }
-        }
+            return embedded(inner)?.number(of: name)
+        }.first
     }
 
     /// The names of all fields, those of embedded messages included.
