@@ -134,14 +134,14 @@ package struct HTTPServer: Sendable {
                     guard identity == nil else {
                         return try pipeline.addVersion1(to: channel, connection)
                     }
-                    let handlers = channel.pipeline.syncOperations
                     // Certificates are judged with the first request, which is then answered.
-                    try handlers.addHandler(
-                        NIOSSLServerHandler(
-                            context: trust.apiServer,
-                            customVerificationCallback: { _, promise in
-                                promise.succeed(.certificateVerified)
-                            }))
+                    let tls = NIOSSLServerHandler(
+                        context: trust.apiServer,
+                        customVerificationCallback: { _, promise in
+                            promise.succeed(.certificateVerified)
+                        })
+                    try TLSRecordPacker.add(around: tls, to: channel)
+                    let handlers = channel.pipeline.syncOperations
                     try handlers.addHandler(HandshakeTimer(pipeline.limits.handshakeTimeout))
                     try handlers.addHandler(HTTPVersionHandler(pipeline, connection))
                 }
@@ -149,5 +149,11 @@ package struct HTTPServer: Sendable {
             // A client that lost its network says no goodbye to the stream that it follows.
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.allowRemoteHalfClosure, value: false)
+            // A connection keeps room for the most that it has ever read at one time.
+            .childChannelOption(
+                .recvAllocator,
+                value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 512, maximum: 16_384)
+            )
+            .childChannelOption(.maxMessagesPerRead, value: 1)
     }
 }
