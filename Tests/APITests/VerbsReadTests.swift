@@ -230,6 +230,7 @@ struct VerbsReadTests {
         #expect(refused["reason"]?.string == "NotAcceptable")
         let yaml = try harness.run(harness.request(.get, maps, accept: "application/yaml"))
         #expect(yaml.contentType == "application/yaml")
+        #expect(yaml.sentBody.starts(with: "apiVersion: v1\nitems:".utf8))
     }
 
     @Test(

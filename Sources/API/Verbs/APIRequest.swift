@@ -1,3 +1,5 @@
+import JSON
+
 /// A request as it came from a client, with the transport taken off: the shell has read the whole
 /// body, converted a YAML body to JSON, and checked signatures.
 package struct APIRequest: Sendable, Equatable {
@@ -102,7 +104,7 @@ package struct APIResponse: Sendable, Equatable {
     }
 
     package var code: Int
-    /// `application/yaml` may stand over JSON text, which is YAML too; the shell may rewrite it.
+    /// `application/yaml` stands over a body of JSON, of which ``sentBody`` makes YAML.
     package var contentType: String
     package var headers: [Header]
     package var body: [UInt8]
@@ -117,5 +119,11 @@ package struct APIResponse: Sendable, Equatable {
         self.contentType = contentType
         self.headers = headers
         self.body = body
+    }
+
+    /// The body as the client gets it.
+    package var sentBody: [UInt8] {
+        guard contentType == "application/yaml" else { return body }
+        return (try? JSON(parsing: body, limits: .trusted))?.yaml ?? body
     }
 }

@@ -7,7 +7,7 @@ extension HTTPExchange {
     static let cacheControl = ("Cache-Control", "no-cache, private")
 
     func respond(_ response: APIResponse) {
-        respond(code: response.code, headers: Self.headers(of: response), body: response.body)
+        respond(code: response.code, headers: Self.headers(of: response), body: response.sentBody)
     }
 
     /// Compresses on the caller's thread, not on the connection's, which others share.
@@ -15,7 +15,7 @@ extension HTTPExchange {
     /// - Parameter onTaken: called when the connection has taken the answer.
     func respond(encodingHere response: APIResponse, onTaken: @escaping @Sendable () -> Void) {
         let answer = encode(
-            code: response.code, headers: Self.headers(of: response), body: response.body)
+            code: response.code, headers: Self.headers(of: response), body: response.sentBody)
         channel.eventLoop.execute { [self] in
             send(answer)
             onTaken()
