@@ -95,6 +95,29 @@ import Testing
         #expect(try twins.list(path, at: snapshot)["items"] == .array(items))
     }
 
+    /// Another Store of the same revision differs in what the index cannot know.
+    @Test func `a list looks at no object that its index does not name`() throws {
+        let secrets = "/api/v1/namespaces/default/secrets"
+        func cluster(labelling wanted: Set<Int>) throws -> VerbsHarness {
+            var harness = try VerbsHarness()
+            for number in 0..<200 {
+                let labels: JSON = ["app": wanted.contains(number) ? "1" : "2"]
+                let metadata: JSON = ["name": .string("s-\(number)"), "labels": labels]
+                try harness.expect(.post, secrets, ["metadata": metadata], code: 201)
+            }
+            return harness
+        }
+        var (known, other) = (try cluster(labelling: [7]), try cluster(labelling: [7, 8]))
+        func count(_ harness: inout VerbsHarness) throws -> Int? {
+            try harness.expect(.get, "\(secrets)?labelSelector=app%3D1", code: 200)["items"]?
+                .array?.count
+        }
+        #expect(try count(&known) == 1)
+        #expect(try count(&other) == 2)
+        known.store = other.store
+        #expect(try count(&known) == 1)
+    }
+
     @Test func `a watch begins with what the list has`() throws {
         var twins = try Twins(seed: 1)
         for _ in 0..<400 { try twins.change() }

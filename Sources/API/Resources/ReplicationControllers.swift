@@ -9,7 +9,7 @@ extension ResourceDefinition {
         selectableFields: [SelectableField("status.replicas")],
         strategy: ResourceStrategy(
             deletion: DeletionStrategy(orphansDependents: true),
-            hasGeneration: true,
+            hasGeneration: true, hasPlainSelector: true,
             defaults: { document in
                 let labels = document["spec"]?["template"]?["metadata"]?["labels"]
                 document.update("spec") { spec in

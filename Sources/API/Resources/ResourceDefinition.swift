@@ -194,6 +194,8 @@ struct ResourceStrategy: Sendable {
     var allowsCreateOnUpdate = false
     /// Whether a client's update must name the version that it is based on.
     var needsVersion = false
+    /// Whether `spec.selector` is a map of labels, and no label selector.
+    var hasPlainSelector = false
     /// Defaults that depend on other fields; those that do not are in the schema.
     var defaults: @Sendable (inout JSON) -> Void = { _ in }
     /// Completes a new document, after defaults.

@@ -172,7 +172,7 @@ enum WorkloadRules {
             validateAnnotations(metadata?["annotations"], &v)
             PodAnnotationRules.validate(template, &v)
             v.at("spec") { v in
-                PodRules.validate(template["spec"], &v)
+                PodRules.validate(template["spec"] ?? [:], &v)
                 PodAnnotationRules.validateFields(of: template, &v)
                 if !(template["spec"] ?? [:]).list("ephemeralContainers").isEmpty {
                     v.at("ephemeralContainers") {

@@ -44,8 +44,7 @@ extension Evaluation {
             let selector = document[path: paths.labelSelector]?.string ?? ""
             if !selector.isEmpty { status["selector"] = .string(selector) }
         } else if let selector = document["spec"]?["selector"] {
-            // The selector of a ReplicationController is a plain map.
-            let isPlain = target.resource == .replicationControllers
+            let isPlain = target.definition.strategy.hasPlainSelector
             status["selector"] = .string(
                 LabelSelector(isPlain ? ["matchLabels": selector] : selector).text)
         }

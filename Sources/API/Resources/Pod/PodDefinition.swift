@@ -74,7 +74,7 @@ extension ResourceDefinition {
             },
             metadataKeptByStatus: ["ownerReferences"],
             validate: { document, v in
-                v.at("spec") { PodRules.validate(document["spec"], isPod: true, &$0) }
+                v.at("spec") { PodRules.validate(document["spec"] ?? [:], isPod: true, &$0) }
             },
             validateNewMetadata: PodAnnotationRules.validateNew,
             validateNew: PodRules.validateNew, validateUpdate: PodRules.validateUpdate,

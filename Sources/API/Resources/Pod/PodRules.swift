@@ -8,8 +8,7 @@ enum PodRules {
     /// Judges the PodSpec that the walk stands at.
     ///
     /// - Parameter isPod: false for a template, which may still be completed.
-    static func validate(_ spec: JSON?, isPod: Bool = false, _ v: inout Validation) {
-        guard let spec else { return v.at("containers") { $0.required() } }
+    static func validate(_ spec: JSON, isPod: Bool = false, _ v: inout Validation) {
         let volumes = validateVolumes(spec, isPod: isPod, &v)
         validateContainers(spec, isPod: isPod, volumes: volumes, &v)
         PodResourceRules.validate(spec, &v)
