@@ -276,6 +276,7 @@ struct VerbsDeleteTests {
         #expect(status["code"]?.integer == 201)
         let pod = try harness.expect(.get, "\(pods)/p", code: 200)
         #expect(pod["metadata"]?["deletionGracePeriodSeconds"]?.integer == 7)
-        try harness.expect(.post, "\(pods)/none/eviction", [:], code: 404)
+        try harness.expect(
+            .post, "\(pods)/none/eviction", ["metadata": ["name": "none"]], code: 404)
     }
 }

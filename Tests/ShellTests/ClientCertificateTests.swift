@@ -24,6 +24,18 @@ import Testing
         #expect(subject.expiry > now.seconds)
     }
 
+    @Test func `names are taken as they are, and one without a name is nobody's`() throws {
+        let authority = try ClusterAuthority.create(id: "a1", at: now)
+        func subject(_ name: String) throws -> CertificateSubject? {
+            let issued = try authority.issueUser(name, groups: ["a,b"], at: now)
+            return CertificateSubject(
+                der: try der(issued.certificatePEM), issuedBy: [authority.certificatePEM], at: now)
+        }
+        #expect(try subject("Doe, John+x@a.b")?.commonName == "Doe, John+x@a.b")
+        #expect(try subject("jane")?.organizations == ["a,b"])
+        #expect(try subject("") == nil)
+    }
+
     @Test func `one that is not valid yet or any more is nobody's`() throws {
         let authority = try ClusterAuthority.create(id: "a1", at: now)
         let bytes = try der(authority.issueUser("jane", groups: [], at: now).certificatePEM)

@@ -6,14 +6,24 @@ extension AdmissionPlugin {
     static let escalation = AdmissionPlugin(
         resources: [.roles, .clusterRoles, .roleBindings, .clusterRoleBindings],
         onCreate: { write, evaluation throws(StatusError) in
-            try evaluation.checkEscalation(write.document, write.target)
+            try evaluation.checkEscalation(write)
         },
         onUpdate: { write, evaluation throws(StatusError) in
-            guard ["rules", "aggregationRule", "subjects"].contains(where: write.changes) else {
+            // Labels count, too: by them a role is gathered into others.
+            guard withoutBookkeeping(write.document) != write.old.map(withoutBookkeeping) else {
                 return
             }
-            try evaluation.checkEscalation(write.document, write.target)
+            try evaluation.checkEscalation(write)
         })
+
+    /// Who collects garbage changes these, and holds none of the rights that a role gives.
+    private static func withoutBookkeeping(_ document: JSON) -> JSON {
+        var document = document
+        for name in ["finalizers", "managedFields", "ownerReferences", "resourceVersion"] {
+            document[path: ["metadata", name]] = nil
+        }
+        return document
+    }
 }
 
 /// Nobody gives away, in a role or a binding, what he does not have himself, unless he is allowed
@@ -23,15 +33,16 @@ extension Evaluation {
     /// needs an administrator.
     private static let actionsMax = 20_000
 
-    func checkEscalation(_ document: JSON, _ target: ResourceTarget) throws(StatusError) {
+    fileprivate func checkEscalation(_ write: AdmittedWrite) throws(StatusError) {
         guard !user.isMaster else { return }
+        let (document, target) = (write.document, write.target)
         switch target.resource {
         case .roles, .clusterRoles:
-            guard !may("escalate", target.resource, target.namespace, target.name ?? "") else {
-                return
-            }
+            let name = target.isNamedByBody ? "" : target.name ?? ""
+            guard !may("escalate", target.resource, target.namespace, name) else { return }
             try checkHeld(document.list("rules").map(PolicyRule.init), target)
-            guard document["aggregationRule"] != nil, !holdsEverything else { return }
+            let gathers = (document["aggregationRule"] ?? write.old?["aggregationRule"]) != nil
+            guard gathers, !holdsEverything else { return }
             // It can gather anything, and would keep others from taking rights away.
             throw StatusError.forbidden(
                 target.resource, target.name ?? "",

@@ -36,7 +36,9 @@ extension Evaluation {
     func chargeQuotas(
         _ document: JSON, replacing old: JSON?, _ target: ResourceTarget, _ writes: inout Writes
     ) throws(StatusError) {
-        guard target.resource.isNamespaced else { return }
+        // Events tell of refusals, so none is refused itself.
+        let isEvent = target.resource == .events || target.resource == EventConversion.resource
+        guard target.resource.isNamespaced, !isEvent else { return }
         let resource = Resource.resourceQuotas
         let range = KeyRange.namespace(
             group: resource.group, resource: resource.plural, namespace: target.namespace)

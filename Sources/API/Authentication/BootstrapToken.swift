@@ -41,7 +41,7 @@ extension Evaluation {
             Self.isEqual(value("token-secret") ?? "", token.secret),
             value("usage-bootstrap-authentication") == "true"
         else { return nil }
-        if let text = value("expiration") {
+        if let text = value("expiration"), !text.isEmpty {
             guard let expiry = WallTime(rfc3339: text), wall < expiry else { return nil }
         }
         var groups = ["system:bootstrappers"]

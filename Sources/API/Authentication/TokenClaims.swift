@@ -18,8 +18,8 @@ extension Evaluation {
             let account = kubernetes["serviceaccount"],
             let name = account["name"]?.string,
             claims["sub"]?.string == "system:serviceaccount:\(namespace):\(name)",
-            // A token in a Secret has no end of its own.
-            claims["exp"]?.integer ?? (kubernetes["secret"] == nil ? 0 : .max) > wall.seconds
+            claims["exp"]?.integer.map({ $0 > wall.seconds })
+                ?? isKept(text, in: kubernetes["secret"], namespace)
         else { return nil }
         let accepted = audiences ?? [configuration.tokenIssuer]
         let stated = Self.audiences(of: claims)
@@ -54,6 +54,20 @@ extension Evaluation {
                 UserInfo.authenticated,
             ],
             uid: account["uid"]?.string ?? "", extra: extra)
+    }
+
+    /// A token without an end of its own is good as long as its Secret holds it.
+    private func isKept(_ claims: [UInt8], in reference: JSON?, _ namespace: String) -> Bool {
+        guard let name = reference?["name"]?.string,
+            let secret = stored(.secrets, namespace: namespace, name: name)?.json,
+            secret["metadata"]?["deletionTimestamp"]?.string == nil,
+            let token = secret["data"]?["token"]?.string.flatMap({ Base.Base64.decode($0) })
+        else { return false }
+        // The claims are the second of its three parts, in the alphabet of RFC 4648 §5.
+        let spelled = Base.Base64.encode(claims).filter { $0 != "=" }
+            .map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 }
+        let parts = String(decoding: token, as: UTF8.self).split(separator: ".")
+        return parts.count == 3 && parts[1].elementsEqual(spelled)
     }
 
     static func audiences(inClaims text: [UInt8]) -> [String] {

@@ -58,7 +58,10 @@ struct Action: Sendable, Equatable {
                 version: UsageKind.version, resource: kind.plural, namespace: target.namespace,
                 name: target.name ?? "")
         case .remote(let remote, let parts):
-            self.init(request, of: remote.served, parts, query)
+            let served = remote.served
+            self.init(request, group: served.group, version: served.version, parts, query)
+        case .unknownResource(let group, let version, let parts):
+            self.init(request, group: group, version: version, parts, query)
         default:
             self.init(verb: request.method.rawValue.lowercased(), path: request.path)
         }

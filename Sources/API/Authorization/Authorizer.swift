@@ -2,8 +2,7 @@ import Objects
 import Store
 
 /// Who may do what. Administrators and podmesh's own parts may do all; machines what a kubelet
-/// needs; everybody with a credential may discover and ask about himself, and do what roles that
-/// are bound to him allow (`rbac.authorization.k8s.io`).
+/// needs; everybody else what roles that are bound to him allow (`rbac.authorization.k8s.io`).
 struct Authorizer: Sendable {
     let roles: RoleIndex
     /// What Pods and volumes there are, which decides what a machine may see.
@@ -15,21 +14,12 @@ struct Authorizer: Sendable {
         self.snapshot = snapshot
     }
 
-    /// What anybody may ask, known or not.
-    static func isOpenToAll(_ path: String) -> Bool {
-        ["/livez", "/readyz", "/healthz", "/version", "/version/"].contains(path)
-    }
-
     func allows(_ action: Action, for user: UserInfo) -> Bool {
-        if user.isMaster { return true }
-        if let path = action.path, allowsPath(path, action.verb, user) { return true }
-        if action.path == nil, !user.isAnonymous {
-            if Self.selfReviews.contains(action.resource), action.verb == "create" { return true }
-            if user.isMachine,
-                NodeAuthorizer(snapshot: snapshot).judge(action, by: user) == .allowed
-            {
-                return true
-            }
+        if user.isMaster || allowsAhead(action, user) { return true }
+        if action.path == nil, user.isMachine,
+            NodeAuthorizer(snapshot: snapshot).judge(action, by: user) == .allowed
+        {
+            return true
         }
         return roles.rules(for: user, in: action.namespace).contains { $0.allows(action) }
     }
@@ -64,20 +54,36 @@ struct Authorizer: Sendable {
         return Decision(isAllowed: true, reason: "RBAC: allowed by \(grant)")
     }
 
-    private static let selfReviews = [
-        "selfsubjectreviews", "selfsubjectaccessreviews", "selfsubjectrulesreviews",
-    ]
-
-    private func allowsPath(_ path: String, _ verb: String, _ user: UserInfo) -> Bool {
-        guard verb == "get" || verb == "head" else { return false }
-        if Self.isOpenToAll(path) { return true }
-        guard !user.isAnonymous else { return false }
-        // What Kubernetes' ClusterRole `system:monitoring` allows.
-        if path == "/metrics", user.groups.contains("system:monitoring") { return true }
-        return ["/api", "/apis", "/openapi", "/version"].contains {
-            path == $0 || path.hasPrefix($0 + "/")
-        } || path == "/"
+    /// A daemon answers before its Store has the default roles. Until the binding of one is there,
+    /// what it will give is given here; from then on administrators decide.
+    private func allowsAhead(_ action: Action, _ user: UserInfo) -> Bool {
+        guard let role = Self.defaultRole(allowing: action, to: user) else { return false }
+        return snapshot[Resource.clusterRoleBindings.key(name: role)] == nil
     }
+
+    private static func defaultRole(allowing action: Action, to user: UserInfo) -> String? {
+        guard let path = action.path else {
+            let isOfSelf = selfReviews[action.resource] == action.group && action.verb == "create"
+            return isOfSelf && !user.isAnonymous ? "system:basic-user" : nil
+        }
+        guard action.verb == "get" || action.verb == "head" else { return nil }
+        if publicPaths.contains(path) { return "system:public-info-viewer" }
+        guard !user.isAnonymous else { return nil }
+        if path == "/metrics", user.groups.contains(monitoring) { return monitoring }
+        let isDiscovery = discoveryRoots.contains { path == $0 || path.hasPrefix($0 + "/") }
+        return isDiscovery ? "system:discovery" : nil
+    }
+
+    private static let publicPaths = ["/livez", "/readyz", "/healthz", "/version", "/version/"]
+    private static let discoveryRoots = ["/api", "/apis", "/openapi"]
+    /// The name of a group and of its role.
+    private static let monitoring = "system:monitoring"
+    /// With their groups.
+    private static let selfReviews = [
+        "selfsubjectreviews": "authentication.k8s.io",
+        "selfsubjectaccessreviews": "authorization.k8s.io",
+        "selfsubjectrulesreviews": "authorization.k8s.io",
+    ]
 
     /// Throws 403 in Kubernetes' words.
     func check(_ action: Action, by user: UserInfo) throws(StatusError) {

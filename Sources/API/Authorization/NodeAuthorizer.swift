@@ -26,8 +26,14 @@ struct NodeAuthorizer {
             return .noOpinion("unknown node for user \(quotedText(user.name))")
         }
         switch (action.group, action.resource, action.subresource) {
-        case ("", "secrets", ""), ("", "configmaps", ""), ("", "persistentvolumeclaims", ""),
-            ("", "serviceaccounts", ""):
+        case ("", "persistentvolumeclaims", ""), ("", "serviceaccounts", ""):
+            return action.verb == "get" ? related(node, to: action) : Self.onlyGet
+        case ("storage.k8s.io", "volumeattachments", ""):
+            guard action.verb == "get" else { return Self.onlyGet }
+            let attachment = snapshot[Resource.volumeAttachments.key(name: action.name)]
+            let isOwn = attachment?.json["spec"]?.text("nodeName") == node
+            return isOwn ? .allowed : Self.unrelated(node)
+        case ("", "secrets", ""), ("", "configmaps", ""):
             guard action.isRead else {
                 return .noOpinion("can only read resources of this type")
             }
@@ -59,11 +65,11 @@ struct NodeAuthorizer {
     /// What every kubelet may do, whatever runs on its Node.
     private static func isForEveryNode(_ action: Action) -> Bool {
         switch (action.group, action.resource, action.subresource) {
-        case ("", "services", ""), ("", "endpoints", ""),
-            ("discovery.k8s.io", "endpointslices", ""),
-            ("node.k8s.io", "runtimeclasses", ""), ("storage.k8s.io", "csidrivers", ""),
-            ("storage.k8s.io", "volumeattachments", ""):
+        case ("", "services", ""), ("node.k8s.io", "runtimeclasses", ""),
+            ("storage.k8s.io", "csidrivers", ""):
             return action.isRead
+        case ("", "endpoints", ""):
+            return action.verb == "get"
         case ("", "events", ""), ("events.k8s.io", "events", ""):
             return ["create", "update", "patch"].contains(action.verb)
         case ("certificates.k8s.io", "certificatesigningrequests", ""):
@@ -108,6 +114,8 @@ struct NodeAuthorizer {
             return Pod(pod.json).nodeName == node ? .allowed : Self.unrelated(node)
         case ("list", ""), ("watch", ""):
             guard action.selectedNode != node else { return .allowed }
+            let key = Resource.pods.key(namespace: action.namespace, name: action.name)
+            if let pod = snapshot[key], Pod(pod.json).nodeName == node { return .allowed }
             return .noOpinion(
                 "can only list/watch pods with spec.nodeName field selector")
         default:
@@ -130,6 +138,8 @@ struct NodeAuthorizer {
         return .allowed
     }
 
+    private static let onlyGet = Verdict.noOpinion("can only get individual resources of this type")
+
     private static func unrelated(_ node: String) -> Verdict {
         .noOpinion("no relationship found between node '\(node)' and this object")
     }
@@ -143,9 +153,7 @@ struct NodeAuthorizer {
 
     /// A volume is a node's business when a claim that a Pod there uses is bound to it.
     private func judgeVolume(_ action: Action, _ node: String) -> Verdict {
-        guard action.verb == "get" else {
-            return .noOpinion("can only get individual resources of this type")
-        }
+        guard action.verb == "get" else { return Self.onlyGet }
         let key = Resource.persistentVolumes.key(name: action.name)
         guard let claim = snapshot[key]?.json["spec"]?["claimRef"] else {
             return Self.unrelated(node)

@@ -38,7 +38,7 @@ struct PolicyRule: Sendable, Hashable {
         }
         return Self.holds(apiGroups, action.group)
             && (Self.holds(resources, action.resourcePath) || holdsSubresource(action))
-            && (resourceNames.isEmpty || resourceNames.contains(action.name))
+            && (resourceNames.isEmpty || resourceNames.contains(where: action.name.isExactly))
     }
 
     /// `*/scale` stands for that subresource of all resources.
@@ -108,4 +108,9 @@ extension Action {
     var resourcePath: String {
         subresource.isEmpty ? resource : "\(resource)/\(subresource)"
     }
+}
+
+extension String {
+    /// For `==` the Kelvin sign is a K; nobody gets another's rights by such a spelling.
+    func isExactly(_ other: String) -> Bool { utf8.elementsEqual(other.utf8) }
 }

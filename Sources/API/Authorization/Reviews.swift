@@ -67,6 +67,16 @@ extension Evaluation {
                         + "specified"))
         default: break
         }
+        for name in ["fieldSelector", "labelSelector"] {
+            guard let selector = spec["resourceAttributes"]?[name],
+                !selector.text("rawSelector").isEmpty, !selector.list("requirements").isEmpty
+            else { continue }
+            faults.append(
+                FieldError(
+                    .invalid, "spec.resourceAttributes.\(name).rawSelector",
+                    value: .string(selector.text("rawSelector")),
+                    "may not specified at the same time as requirements"))
+        }
         if kind != .selfSubjectAccessReview, (spec["user"]?.string ?? "").isEmpty,
             spec["groups"].strings.isEmpty
         {
@@ -124,18 +134,27 @@ extension Evaluation {
     private static func action(_ spec: JSON) -> Action? {
         switch (spec["resourceAttributes"], spec["nonResourceAttributes"]) {
         case (let resource?, nil):
-            Action(
-                verb: resource["verb"]?.string ?? "", group: resource["group"]?.string ?? "",
-                version: resource["version"]?.string ?? "",
-                resource: resource["resource"]?.string ?? "",
-                subresource: resource["subresource"]?.string ?? "",
-                namespace: resource["namespace"]?.string ?? "",
-                name: resource["name"]?.string ?? "")
+            var action = Action(
+                verb: resource.text("verb"), group: resource.text("group"),
+                version: resource.text("version"), resource: resource.text("resource"),
+                subresource: resource.text("subresource"), namespace: resource.text("namespace"),
+                name: resource.text("name"))
+            action.selectedNode = resource["fieldSelector"].flatMap(node(selectedBy:))
+            return action
         case (nil, let path?):
-            Action(verb: path["verb"]?.string ?? "", path: path["path"]?.string ?? "")
+            return Action(verb: path.text("verb"), path: path.text("path"))
         default:
-            nil
+            return nil
         }
+    }
+
+    private static func node(selectedBy selector: JSON) -> String? {
+        let field = "spec.nodeName"
+        for term in selector.list("requirements")
+        where term.text("key") == field && term.text("operator") == "In" {
+            if term.list("values").count == 1 { return term["values"].strings.first }
+        }
+        return Action.value(of: field, selectedBy: selector.text("rawSelector"))
     }
 
     private func tokenStatus(_ spec: JSON, _ claims: [UInt8]?) -> JSON {

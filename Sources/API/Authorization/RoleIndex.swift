@@ -8,6 +8,10 @@ struct RoleIndex: Sendable {
     struct RoleName: Hashable, Sendable {
         var namespace: String
         var name: String
+
+        static func == (left: Self, right: Self) -> Bool {
+            left.namespace == right.namespace && left.name.isExactly(right.name)
+        }
     }
 
     private struct Binding: Sendable {
@@ -27,8 +31,8 @@ struct RoleIndex: Sendable {
     }
 
     private var rules: [RoleName: [PolicyRule]] = [:]
-    /// The bindings of each subject: `user:`, `group:` and its name.
-    private var bindings: [String: [Binding]] = [:]
+    /// The bindings of each subject: `user:`, `group:` and its name, in UTF-8.
+    private var bindings: [[UInt8]: [Binding]] = [:]
 
     static let kinds: [Resource] = [
         .clusterRoles, .roles, .clusterRoleBindings, .roleBindings,
@@ -51,15 +55,16 @@ struct RoleIndex: Sendable {
     }
 
     private mutating func add(_ json: JSON, named name: String, in namespace: String) {
-        var seen: Set<String> = []
+        var seen: Set<[UInt8]> = []
         for var subject in json.list("subjects") {
             // An account without a namespace is of the binding's.
             if subject.text("namespace").isEmpty { subject["namespace"] = .string(namespace) }
-            guard seen.insert(Self.identity(of: subject)).inserted else { continue }
+            let identity = Array(Self.identity(of: subject).utf8)
+            guard seen.insert(identity).inserted else { continue }
             let binding = Binding(
                 namespace: namespace, role: Self.role(of: json, in: namespace), name: name,
                 subject: Self.description(of: subject))
-            bindings[Self.identity(of: subject), default: []].append(binding)
+            bindings[identity, default: []].append(binding)
         }
     }
 
@@ -94,7 +99,7 @@ struct RoleIndex: Sendable {
 
     private func bindings(of user: UserInfo, in namespace: String) -> [Binding] {
         let subjects = ["user:" + user.name] + user.groups.map { "group:" + $0 }
-        return subjects.flatMap { bindings[$0] ?? [] }
+        return subjects.flatMap { bindings[Array($0.utf8)] ?? [] }
             .filter { $0.namespace.isEmpty || $0.namespace == namespace }
     }
 

@@ -13,6 +13,8 @@ extension ResourceDefinition {
                 "PreemptionPolicy", "Whether Pods of the class may displace others."),
         ],
         strategy: ResourceStrategy(
+            deletion: DeletionStrategy(
+                immortal: ["system-cluster-critical", "system-node-critical"]),
             hasGeneration: true,
             validate: { document, v in
                 let name = document["metadata"]?.text("name") ?? ""

@@ -15,6 +15,7 @@ extension ResourceDefinition {
             blank: ["spec.priorityLevelConfiguration"],
             hasGeneration: true, prepareForCreate: { $0["status"] = [:] },
             metadataKeptByStatus: MetaV1.clientFields, validate: FlowSchemaRules.validate,
+            validateUpdate: FlowControlRules.keepingSpecs(of: ["exempt", "catch-all"]),
             validateStatus: StatusRules.validateFlowControl, cells: FlowControlTable.schemaCells,
             rowNumber: { $0["spec"]?.count("matchingPrecedence") ?? 0 }))
 
@@ -39,11 +40,23 @@ extension ResourceDefinition {
             },
             prepareForCreate: { $0["status"] = [:] }, metadataKeptByStatus: MetaV1.clientFields,
             validate: FlowControlRules.validateLevel,
+            validateUpdate: FlowControlRules.keepingSpecs(of: ["catch-all"]),
             validateStatus: StatusRules.validateFlowControl, cells: FlowControlTable.levelCells))
 }
 
 /// What a priority level must look like beyond its schema.
 enum FlowControlRules {
+    /// By the mandatory objects administrators always get through, and every request has a level.
+    static func keepingSpecs(
+        of names: [String]
+    ) -> @Sendable (JSON, JSON, String?, inout Validation) -> Void {
+        { document, old, _, v in
+            let (name, spec) = (document["metadata"]?.text("name") ?? "", document["spec"])
+            guard names.contains(name), spec != old["spec"] else { return }
+            v.at("spec") { $0.invalid(spec, "spec of '\(name)' must equal the fixed value") }
+        }
+    }
+
     @Sendable static func validateLevel(_ document: JSON, _ v: inout Validation) {
         let spec = document["spec"] ?? [:]
         v.at("spec") { v in

@@ -159,6 +159,8 @@ extension APICore {
         }
         if target.subresource?.name == "token" {
             guard request.method == .post else { throw StatusError.methodNotAllowed }
+            var unused = Writes()
+            try evaluation.checkNamespace(for: target, &unused)
             return .issueToken(try evaluation.token(target, body(of: request).value))
         }
         switch request.method {

@@ -43,6 +43,7 @@ extension Evaluation {
         setSystemMetadata(&document)
         var target = target
         try draw(nameFor: &document, target)
+        target.isNamedByBody = target.name == nil
         target.name = document["metadata"]?["name"]?.string
 
         var writes = Writes(basedOn: target.definition)

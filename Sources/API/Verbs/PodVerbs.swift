@@ -122,11 +122,10 @@ extension Evaluation {
                 .badRequest,
                 "no kind \"Eviction\" is registered for version \(quotedText(version))")
         }
-        let given = body["metadata"]?["name"]?.string ?? ""
-        guard given.isEmpty || given == target.name else {
-            throw StatusError(
-                .badRequest,
-                "name in URL does not match name in Eviction object")
+        var writes = Writes()
+        try checkNamespace(for: target, &writes)
+        guard body["metadata"]?["name"]?.string == target.name else {
+            throw StatusError(.badRequest, "name in URL does not match name in Eviction object")
         }
         if isRestrictedToNode {
             try restrictNode(nil, replacing: existing(target).json, target)
@@ -139,7 +138,6 @@ extension Evaluation {
         options.isDryRun = options.isDryRun || deletion.isDryRun
         var deleteOptions = deletion
         deleteOptions.isDryRun = options.isDryRun
-        var writes = Writes()
         try chargeBudget(for: existing(target).json, &writes)
         try askWebhooks(.create, target, body)
         let planned = try withoutWebhooks { evaluation throws(StatusError) in

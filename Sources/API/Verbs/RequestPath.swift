@@ -39,8 +39,8 @@ enum RequestTarget: Sendable {
     case openIDKeys
     /// What another server answers for, with the parts of the path behind the version.
     case remote(RemoteAPI, [String])
-    /// Below a group and version that are served, but no resource of theirs.
-    case unknownResource
+    /// Below a group and version, but nothing that is served; with the parts behind the version.
+    case unknownResource(group: String, version: String, [String])
     /// No path of an API server.
     case unknown
 }
@@ -52,6 +52,8 @@ struct ResourceTarget: Sendable {
     var namespace: String
     /// Nil for the collection.
     var name: String?
+    /// Whether the path had no name, so that no right to that name alone counts.
+    var isNamedByBody = false
     var subresource: Subresource?
     /// Of a `proxy` subresource, what follows it, as it came; with its slash, or empty.
     var proxiedPath: String?
@@ -190,11 +192,18 @@ extension RequestTarget {
         if let remote = registry.remote("\(group)/\(version)") {
             return .remote(remote, Array(rest))
         }
+        return served(group: group, version: version, rest, registry)
+            ?? .unknownResource(group: group, version: version, Array(rest))
+    }
+
+    private static func served(
+        group: String, version: String, _ rest: ArraySlice<String>, _ registry: ResourceRegistry
+    ) -> RequestTarget? {
         let isServed =
             registry.serves(group: group, version: version)
             || ReviewKind.all.contains { $0.group == group && $0.version == version }
             || !UsageKind.kinds(group, version).isEmpty
-        guard isServed else { return .unknownResource }
+        guard isServed else { return nil }
         guard let first = rest.first else { return .resources(group: group, version: version) }
 
         var namespace = ""
@@ -211,9 +220,7 @@ extension RequestTarget {
         if let review = ReviewKind.all.first(where: {
             $0.group == group && $0.version == version && $0.plural == plural
         }) {
-            guard rest.count == 1, review.isNamespaced != namespace.isEmpty else {
-                return .unknownResource
-            }
+            guard rest.count == 1, review.isNamespaced != namespace.isEmpty else { return nil }
             return .review(review, namespace: namespace)
         }
         if let usage = UsageKind.kinds(group, version).first(where: { $0.plural == plural }) {
@@ -227,13 +234,11 @@ extension RequestTarget {
             // What is only ever created is posted to its namespace, and has no name there.
             definition.verbs != ["create"] || (rest.count == 1 && !namespace.isEmpty),
             rest.count <= 3
-        else { return .unknownResource }
+        else { return nil }
         var target = ResourceTarget(definition: definition, namespace: namespace)
         if rest.count > 1 { target.name = rest[rest.startIndex + 1] }
         if rest.count > 2, let name = rest.last {
-            guard let subresource = definition.subresource(name) else {
-                return .unknownResource
-            }
+            guard let subresource = definition.subresource(name) else { return nil }
             target.subresource = subresource
         }
         return .resource(target)
@@ -241,11 +246,11 @@ extension RequestTarget {
 
     private static func usage(
         _ kind: UsageKind, namespace: String, _ rest: [String], _ registry: ResourceRegistry
-    ) -> RequestTarget {
+    ) -> RequestTarget? {
         guard rest.count <= 1, let definition = registry[kind.subject],
             kind.isNamespaced || namespace.isEmpty,
             rest.isEmpty || !kind.isNamespaced || !namespace.isEmpty
-        else { return .unknownResource }
+        else { return nil }
         return .usage(
             kind,
             ResourceTarget(definition: definition, namespace: namespace, name: rest.first))

@@ -79,7 +79,9 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler
     private func take(_ part: HTTPServerRequestPart) {
         switch part {
         case .head(let head):
-            isLast = isLast || !head.isKeepAlive
+            // The decoder reads no request behind one that asks for another protocol.
+            let isUpgrade = head.method == .CONNECT || head.headers.contains(name: "upgrade")
+            isLast = isLast || !head.isKeepAlive || isUpgrade
             if collector.begin(head) {
                 send(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n"))
             }

@@ -25,6 +25,12 @@ struct MachineTLS {
         configuration.minimumTLSVersion = .tlsv12
         configuration.certificateVerification = .optionalVerification
         configuration.trustRoots = .certificates(try authority())
+        // Ed25519 is taken only where it is named.
+        configuration.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519,
+            .rsaPssRsaeSha256, .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256,
+            .rsaPkcs1Sha384, .rsaPkcs1Sha512,
+        ]
         configuration.applicationProtocols = HTTPPipeline.versions
         return try NIOSSLContext(configuration: configuration)
     }

@@ -27,7 +27,7 @@ package struct CertificateSubject: Sendable, Equatable {
     }
 
     /// Reads the subject out of a client's certificate that nobody has verified: nil unless one of
-    /// the authorities (in PEM) issued it, for clients, and it is valid now.
+    /// the authorities (in PEM) issued it, for a client with a name, and it is valid now.
     package init?(der: [UInt8], issuedBy authorities: [String], at now: WallTime) {
         guard let certificate = try? Certificate(derEncoded: der),
             certificate.notValidBefore <= now.date, now.date <= certificate.notValidAfter,
@@ -39,7 +39,9 @@ package struct CertificateSubject: Sendable, Equatable {
             return authority.subject == certificate.issuer
                 && authority.publicKey.isValidSignature(certificate.signature, for: certificate)
         }
-        guard isIssued else { return nil }
+        guard isIssued, !Self.attributes(of: certificate.subject).commonName.isEmpty else {
+            return nil
+        }
         self.init(certificate, der)
     }
 
@@ -64,7 +66,8 @@ package struct CertificateSubject: Sendable, Equatable {
         var commonName = ""
         var organizations: [String] = []
         for attribute in name.flatMap({ Array($0) }) {
-            let value = String(describing: attribute.value)
+            // Texts in the encodings that RFC 5280 §4.1.2.6 deprecates name nobody.
+            guard let value = String(attribute.value) else { continue }
             if attribute.type == .RDNAttributeType.commonName { commonName = value }
             if attribute.type == .RDNAttributeType.organizationName {
                 organizations.append(value)

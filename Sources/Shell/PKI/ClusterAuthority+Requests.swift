@@ -28,11 +28,14 @@ extension ClusterAuthority {
             throw SigningRefusal("missing required usage for client certificate: client auth")
         }
         let request = try Self.request(in: spec)
+        guard request.subject.joined().allSatisfy({ String($0.value) != nil }) else {
+            throw SigningRefusal("the subject must be written as UTF8String or PrintableString")
+        }
         let groups = CertificateSubject.attributes(of: request.subject).organizations
         // Servers that extend the API believe whoever has it, and of several names any may count.
         let names = request.subject.flatMap { Array($0) }
             .filter { $0.type == .RDNAttributeType.commonName }
-            .map { String(describing: $0.value) }
+            .map { String($0.value) }
         if names.contains(FrontProxy.name) {
             throw SigningRefusal("certificates for \(FrontProxy.name) are not given on request")
         }

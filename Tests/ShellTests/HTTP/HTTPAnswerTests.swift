@@ -130,6 +130,17 @@ struct HTTPAnswerTests {
         #expect(server.receiver.requests == 0)
     }
 
+    @Test("a connection ends with an upgrade that is not taken, so that no request waits on it")
+    func refusedUpgrade() async throws {
+        let server = try await TestServer()
+        let (channel, collector) = try await Self.open(server)
+        Self.send(
+            "GET /hello HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: h2c\r\n\r\n",
+            on: channel)
+        try await collector.waitForClose()
+        #expect(Self.text(collector.parts).hasSuffix("connection: close\r\n\r\nhello"))
+    }
+
     @Test(
         "a time is written as RFC 9110 has it",
         arguments: [

@@ -26,7 +26,7 @@ extension PodSecurityCheck {
     }
 
     var hostNamespaces: PodSecurityFault? {
-        let shared = ["hostIPC", "hostNetwork", "hostPID"].filter { spec.flag($0) }
+        let shared = ["hostNetwork", "hostPID", "hostIPC"].filter { spec.flag($0) }
         return shared.isEmpty
             ? nil
             : PodSecurityFault(
