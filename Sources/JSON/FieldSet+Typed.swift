@@ -90,8 +90,9 @@ extension JSON {
 
     /// Lays an applied configuration over this document: members and keyed elements merge, the
     /// rest is replaced. Elements that the configuration names come in its order; others stay
-    /// where they were, before those that are new. A null removes a value that is replaced whole,
-    /// and changes nothing where values merge. An element that is there more than once is replaced.
+    /// where they were, before those that are new. A null changes nothing where values merge.
+    /// Elsewhere it is a value if the schema allows it or says nothing, and else removes the one
+    /// that is there. An element that is there more than once is replaced.
     public func merged(applying applied: JSON, schema: (any MergeSchema)?) -> JSON {
         switch (self, applied) {
         case (.object(let live), .object(let changes)) where !(schema?.isAtomicMap ?? false):
@@ -102,7 +103,11 @@ extension JSON {
                 if !value.isNull {
                     result[name] = live[name]?.merged(applying: value, schema: member) ?? value
                 } else if live[name]?.isMergedByParts(member) != true {
-                    removed.insert(name)
+                    if member?.isNullable ?? true {
+                        result[name] = value
+                    } else {
+                        removed.insert(name)
+                    }
                 }
             }
             result.remove(removed)
@@ -227,7 +232,14 @@ private enum FieldComparer {
         case (_?, nil): result.removed.insert(path)
         case (nil, let right?): result.added.insert(everything(in: right, schema), at: path)
         case (let left?, let right?):
-            if left != right { result.modified.insert(path) }
+            guard left != right else { return }
+            result.modified.insert(path)
+            // Parts come and go with the type of a value.
+            if isGranular(schema) {
+                compareElements(left.array ?? [], right.array ?? [], schema, path, &result)
+            } else if !isAtomic(schema) {
+                compareMembers(left.object ?? [:], right.object ?? [:], schema, path, &result)
+            }
         }
     }
 

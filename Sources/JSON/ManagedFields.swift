@@ -32,7 +32,7 @@ public struct ManagedFields: Sendable, Equatable {
 
     public struct Entry: Sendable, Equatable {
         public var manager: Manager
-        /// RFC 3339; when the manager last changed its set, or a value in it.
+        /// RFC 3339; when the manager last changed a value; empty when it never did.
         public var time: String
         /// As `FieldsV1`, the way ``FieldSet/json`` writes it. Most writes leave what most managers
         /// own alone, so it is read only when somebody asks for it.
@@ -114,7 +114,7 @@ public struct ManagedFields: Sendable, Equatable {
         entries.first { $0.manager.isSame(as: manager) }
     }
 
-    /// Sets a manager's fields; the time changes with them.
+    /// Sets a manager's fields. As in Kubernetes, the time changes only with a value.
     ///
     /// - Parameter hasWritten: whether the manager changed a value, be it one that it had before.
     mutating func set(
@@ -124,13 +124,12 @@ public struct ManagedFields: Sendable, Equatable {
             if fields.isEmpty {
                 entries.remove(at: index)
             } else {
-                let json = fields.json
-                if hasWritten || entries[index].json != json { entries[index].time = time }
+                if hasWritten { entries[index].time = time }
                 entries[index].manager = manager
-                entries[index].json = json
+                entries[index].fields = fields
             }
         } else if !fields.isEmpty {
-            entries.append(Entry(manager: manager, time: time, fields: fields))
+            entries.append(Entry(manager: manager, time: hasWritten ? time : "", fields: fields))
         }
     }
 

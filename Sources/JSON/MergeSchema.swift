@@ -11,6 +11,8 @@ public protocol MergeSchema: Sendable {
     var listType: ListType { get }
     /// `x-kubernetes-map-type: atomic`: the object has one owner and is replaced whole.
     var isAtomicMap: Bool { get }
+    /// `nullable`: null is a value here, and not the absence of one.
+    var isNullable: Bool { get }
     /// `x-kubernetes-patch-strategy`, for strategic merge patch.
     var patchStrategy: PatchStrategy { get }
     /// `x-kubernetes-patch-merge-key`; lists of objects with the strategy `merge` have one.
@@ -41,6 +43,7 @@ extension MergeSchema {
     public var element: (any MergeSchema)? { nil }
     public var listType: ListType { .atomic }
     public var isAtomicMap: Bool { false }
+    public var isNullable: Bool { false }
     public var patchStrategy: PatchStrategy { .replace }
     public var patchMergeKey: String? { nil }
     public func keyDefault(_ name: String) -> JSON? { nil }

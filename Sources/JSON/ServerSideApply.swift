@@ -174,7 +174,9 @@ public struct ServerSideApply: Sendable {
             applying: withoutIgnored(applied, owning: set), schema: schema)
         normalize(&result)
         let comparison = start.compared(to: result, schema: schema)
-        let changed = comparison.added.union(comparison.modified).union(comparison.removed)
+        // Who gives a value another type is in conflict about the value, not about its old parts.
+        let changed = comparison.added.union(comparison.modified)
+            .union(comparison.removed.removing(subtrees: comparison.modified))
         try resolveConflicts(with: changed, by: who, &managed, force: force)
         let stale = (managed[who]?.fields ?? FieldSet()).subtracting(set)
         result = result.pruned(

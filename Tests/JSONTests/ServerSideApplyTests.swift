@@ -184,6 +184,12 @@ import Testing
         let applied = try Self.manager("one", at: later).apply(changed, to: live, force: false)
         #expect(times(applied) == [later])
 
+        let part = try parsed(Self.head + #""spec":{"replicas":3}}"#)
+        let sharer = Self.manager("two", at: "2026-03-03T00:00:00Z")
+        let shared = try sharer.apply(part, to: applied, force: false)
+        #expect(times(shared) == [nil, later])
+        #expect(try times(sharer.apply(changed, to: shared, force: false)) == [nil, later])
+
         let made = try Self.manager("kubectl").update(old: nil, new: parsed(Self.base))
         var scaled = made
         scaled[path: ["spec", "replicas"]] = 7
