@@ -81,7 +81,7 @@ extension CustomSchema {
         return pruner.unknown.map { "." + $0 }
     }
 
-    /// Whether there is nothing to prune, as in nearly every document.
+    /// Whether there is nothing to prune and no number to write anew, as in nearly every document.
     ///
     /// - Parameter isKept: whether what is around the value keeps unknown fields, too.
     private func holdsOnlyDeclared(_ value: JSON, isKept: Bool = false) -> Bool {
@@ -93,13 +93,14 @@ extension CustomSchema {
                     return name != Self.metadata
                         || MetaV1.objectMeta.check(member).isCanonical
                 }
-                return schema(of: name)?.holdsOnlyDeclared(member) ?? keepsUnknown
+                return schema(of: name)?.holdsOnlyDeclared(member)
+                    ?? (keepsUnknown && !member.hasWholeFloat)
             }
         case .array(let elements):
-            guard let items else { return keepsUnknown || elements.isEmpty }
+            guard let items else { return keepsUnknown ? !value.hasWholeFloat : elements.isEmpty }
             return elements.allSatisfy { items.holdsOnlyDeclared($0, isKept: keepsUnknown) }
         default:
-            return true
+            return !value.hasWholeFloat
         }
     }
 
@@ -171,14 +172,14 @@ private struct Pruner {
                 } else if let inner = schema?.schema(of: name) {
                     _ = kept.append(name, prune(member, inner))
                 } else if keepsUnknown {
-                    _ = kept.append(name, member)
+                    _ = kept.append(name, member.withIntegers)
                 } else {
                     note(path.dotted)
                 }
             }
             return .object(kept.object)
         case .array(let elements):
-            if schema?.items == nil, keepsUnknown { return value }
+            if schema?.items == nil, keepsUnknown { return value.withIntegers }
             var kept: [JSON] = []
             for (index, element) in elements.enumerated() {
                 path.push(index)
@@ -187,7 +188,7 @@ private struct Pruner {
             }
             return .array(kept)
         default:
-            return value
+            return value.withIntegers
         }
     }
 
@@ -207,5 +208,27 @@ private struct Pruner {
         var metadata = metadata
         MetaV1.objectMeta.normalize(&metadata, keepsZeros: keepsZeros)
         return metadata
+    }
+}
+
+/// Go writes `2.0` as `2`, so clients read it into integers, which take no fraction.
+extension JSON {
+    fileprivate var hasWholeFloat: Bool {
+        switch self {
+        case .number(let number): Int64(exactly: number) != nil
+        case .array(let elements): elements.contains { $0.hasWholeFloat }
+        case .object(let members): !members.holdsForAll { !$1.hasWholeFloat }
+        default: false
+        }
+    }
+
+    fileprivate var withIntegers: JSON {
+        switch self {
+        case .number(let number): Int64(exactly: number).map(JSON.integer) ?? self
+        case .array(let elements): .array(elements.map(\.withIntegers))
+        case .object(let members):
+            .object(JSONObject(members.map { ($0.name, $0.value.withIntegers) }))
+        default: self
+        }
     }
 }
