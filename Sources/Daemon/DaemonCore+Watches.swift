@@ -101,13 +101,14 @@ extension DaemonCore {
     mutating func wakeWatches(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         while let ticket = watches.popDue(at: now) {
             guard let entry = watches.entries[ticket] else { continue }
+            // A watch ends with a bookmark, too, so that its client goes on from a young revision.
+            if entry.nextBookmark != nil, !watches.isBehind(ticket) {
+                out.append(.watchBytes([ticket], watches.bookmark(ticket, store.revision)))
+            }
             guard now < entry.ends else {
                 watches.remove(ticket)
                 out.append(.endWatch(ticket))
                 continue
-            }
-            if !watches.isBehind(ticket) {
-                out.append(.watchBytes([ticket], watches.bookmark(ticket, store.revision)))
             }
             watches.reschedule(
                 ticket, nextBookmark: now + configuration.limits.bookmarkInterval)

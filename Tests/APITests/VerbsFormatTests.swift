@@ -61,10 +61,6 @@ struct VerbsFormatTests {
             ("", "application/json;as=Table;g=k8s.io;v=v1"),
             ("", "application/json;as=Table;g=meta.k8s.io;v=v2"),
             ("?watch=true", "application/yaml"),
-            (
-                "?watch=true&sendInitialEvents=true&allowWatchBookmarks=true",
-                "application/json;as=Table;g=meta.k8s.io;v=v1"
-            ),
         ])
     func refusals(_ query: String, _ accept: String) throws {
         var harness = try VerbsHarness()

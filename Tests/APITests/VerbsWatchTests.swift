@@ -85,6 +85,69 @@ struct VerbsWatchTests {
         #expect(stream.allowsBookmarks)
     }
 
+    @Test("A streaming list may be of tables")
+    func streamedTables() throws {
+        var harness = try VerbsHarness()
+        try harness.expect(.post, maps, Sample.configMap("a"), code: 201)
+        var stream = try harness.watch(
+            "\(maps)?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan"
+                + "&allowWatchBookmarks=true",
+            accept: "application/json;as=Table;v=v1;g=meta.k8s.io")
+        let events = try harness.events(of: &stream)
+        #expect(events.map(line) == ["ADDED 3", "BOOKMARK 3"])
+        let rows = events.last?["object"]?["rows"]?.array ?? []
+        #expect(
+            rows.map { $0["object"]?["metadata"]?["annotations"] }
+                == [["k8s.io/initial-events-end": "true"]])
+    }
+
+    @Test(
+        "Whoever is shown all objects and takes bookmarks is told where they end",
+        arguments: [
+            ("", ["ADDED a 3", "BOOKMARK 3"]), ("0", ["ADDED a 3", "BOOKMARK 3"]),
+            ("2", ["ADDED a 3"]),
+        ])
+    func endOfInitialEvents(_ version: String, _ lines: [String]) throws {
+        var harness = try VerbsHarness()
+        try harness.expect(.post, maps, Sample.configMap("a"), code: 201)
+        var stream = try harness.watch(
+            "\(maps)?watch=1&allowWatchBookmarks=true&resourceVersion=\(version)")
+        #expect(try harness.events(of: &stream).map(line) == lines)
+    }
+
+    @Test("A Pod is seen last with its grace over", arguments: [[0], [30, 0]])
+    func endOfPod(_ graces: [Int]) throws {
+        var harness = try VerbsHarness()
+        let pods = "/api/v1/namespaces/default/pods"
+        var pod = Sample.pod("p")
+        pod[path: ["spec", "nodeName"]] = "machine-1"
+        try harness.expect(.post, pods, pod, code: 201)
+        var stream = try harness.watch("\(pods)?watch=1")
+        var answer: JSON = [:]
+        for grace in graces {
+            answer = try harness.expect(.delete, "\(pods)/p?gracePeriodSeconds=\(grace)", code: 200)
+        }
+        let last = try #require(try harness.events(of: &stream).last)
+        #expect(last == ["type": "DELETED", "object": answer])
+        #expect(answer["metadata"]?["deletionTimestamp"]?.string == harness.wall.rfc3339)
+        #expect(answer["metadata"]?["deletionGracePeriodSeconds"] == 0)
+        #expect(answer["metadata"]?["generation"] == 2)
+    }
+
+    @Test("A Pod that only ceases to match is not said to end")
+    func podThatStays() throws {
+        var harness = try VerbsHarness()
+        let pods = "/api/v1/namespaces/default/pods"
+        try harness.expect(.post, pods, Sample.pod("p", labels: ["app": "web"]), code: 201)
+        var stream = try harness.watch("\(pods)?watch=1&labelSelector=app=web")
+        try harness.expect(
+            .patch, "\(pods)/p", ["metadata": ["labels": ["app": "db"]]], code: 200,
+            contentType: "application/merge-patch+json")
+        let last = try #require(try harness.events(of: &stream).last)
+        #expect(last["type"] == "DELETED")
+        #expect(last["object"]?["metadata"]?["deletionTimestamp"]?.string == nil)
+    }
+
     @Test("An object that begins to match is added, one that ceases to is deleted")
     func selection() throws {
         var harness = try VerbsHarness()

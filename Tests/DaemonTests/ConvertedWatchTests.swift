@@ -78,6 +78,7 @@ import Testing
             let event = try JSON(parsing: line)
             let object = event["object"]
             if event["type"] == "ERROR" { return "ERROR \(object?["code"]?.integer ?? 0)" }
+            if event["type"] == "BOOKMARK" { return "BOOKMARK" }
             #expect(object?["made"] == "acme.io/v2")
             return "\(event["type"]?.string ?? "") \(object?["metadata"]?["name"]?.string ?? "")"
         }
@@ -133,7 +134,7 @@ import Testing
         for _ in 0..<70 { machine.wake(after: .seconds(1)) }
         #expect(machine.watchBytes[watch] == nil)
         machine.give(try answer(machine.webhookCalls[0]))
-        #expect(try events(watch, machine) == ["ADDED a"])
+        #expect(try events(watch, machine) == ["ADDED a", "BOOKMARK"])
     }
 
     @Test func `a client waits for its object`() throws {

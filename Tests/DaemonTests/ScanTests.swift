@@ -112,4 +112,15 @@ import Testing
         #expect(try machine.events(of: marked) == ["BOOKMARK ", "BOOKMARK "])
         #expect(try machine.events(of: plain) == [])
     }
+
+    @Test mutating func `a watch is told how far it is before its time is over`() throws {
+        let revision = machine.core.store.revision.number
+        let query = "watch=true&resourceVersion=\(revision)&timeoutSeconds=6&allowWatchBookmarks="
+        let marked = machine.request(.get, Self.path, query: query + "true")
+        let plain = machine.request(.get, Self.path, query: query + "false")
+        for _ in 0..<7 { machine.wake(after: .seconds(1)) }
+        #expect(try machine.events(of: marked) == ["BOOKMARK "])
+        #expect(try machine.events(of: plain) == [])
+        #expect(machine.endedWatches == [marked, plain])
+    }
 }

@@ -119,7 +119,7 @@ extension Evaluation {
         if let gracePeriod = deletion.gracePeriod {
             let left = old["metadata"]?["deletionGracePeriodSeconds"]?.integer ?? 0
             if !isMarked {
-                mark(&document, grace: gracePeriod(old, options.gracePeriod))
+                document.markForDeletion(grace: gracePeriod(old, options.gracePeriod), at: wall)
             } else if left > 0 {
                 // An end that is under way may only come sooner.
                 guard let asked = options.gracePeriod, asked < left else { return .nothing }
@@ -133,7 +133,7 @@ extension Evaluation {
         let holds = !finalizers.isEmpty || deletion.isHeld(old)
         guard holds else { return .remove(old) }
         if isMarked { return isFinalizersChanged ? .mark(document) : .nothing }
-        mark(&document, grace: 0)
+        document.markForDeletion(grace: 0, at: wall)
         deletion.prepareForWaiting(&document)
         return .mark(document)
     }
@@ -172,15 +172,6 @@ extension Evaluation {
         return Set(kept) == Set(present) ? present : kept
     }
 
-    private func mark(_ document: inout JSON, grace: Int64) {
-        let time = wall + .seconds(grace)
-        document[path: ["metadata", "deletionTimestamp"]] = .string(time.rfc3339)
-        document[path: ["metadata", "deletionGracePeriodSeconds"]] = .integer(grace)
-        if let generation = document["metadata"]?["generation"]?.integer, generation > 0 {
-            document[path: ["metadata", "generation"]] = .integer(generation &+ 1)
-        }
-    }
-
     private func moveUp(_ document: inout JSON, to grace: Int64, from present: Int64) {
         let old = ObjectMeta(document["metadata"] ?? [:]).deletionTimestamp ?? wall
         let time = max(old + .seconds(grace - present), wall)
@@ -204,5 +195,17 @@ extension Evaluation {
             "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success",
             "details": details,
         ]
+    }
+}
+
+extension JSON {
+    /// Notes in an object that it is to go when so many seconds are over.
+    mutating func markForDeletion(grace: Int64, at wall: WallTime) {
+        let time = wall + .seconds(grace)
+        self[path: ["metadata", "deletionTimestamp"]] = .string(time.rfc3339)
+        self[path: ["metadata", "deletionGracePeriodSeconds"]] = .integer(grace)
+        if let generation = self["metadata"]?["generation"]?.integer, generation > 0 {
+            self[path: ["metadata", "generation"]] = .integer(generation &+ 1)
+        }
     }
 }

@@ -97,8 +97,7 @@ enum ResponseOffer: Sendable {
 extension ResponseFormat {
     /// Picks the first media type of `Accept`, by weight and then by order, that is on offer.
     /// Throws 406 when there is none. `application/vnd.kubernetes.protobuf` is not served, so a
-    /// client that lists JSON behind it gets JSON. A list as a stream is no table: its end is an
-    /// annotation of the last object.
+    /// client that lists JSON behind it gets JSON.
     init(accept: String, offer: ResponseOffer, query: QueryParameters) throws(StatusError) {
         // What nearly all clients say.
         if accept == "application/json" || accept == "*/*" { return }
@@ -107,11 +106,8 @@ extension ResponseFormat {
                 ($1.element.weight, $0.offset) < ($0.element.weight, $1.offset)
             }
         if ranges.isEmpty { return }
-        let isStreamedList =
-            offer == .events && query.bool("sendInitialEvents") && query.bool("allowWatchBookmarks")
         for (_, range) in ranges {
             guard let format = Self.matching(range, offer: offer) else { continue }
-            if isStreamedList, case .table = format.shape { continue }
             self = format
             if case .table = shape, let include = query.first("includeObject") {
                 let name = include.isEmpty ? "Metadata" : include

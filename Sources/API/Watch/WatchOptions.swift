@@ -46,11 +46,12 @@ struct WatchOptions: Sendable, Equatable {
         timeoutSeconds = try query.integer("timeoutSeconds").flatMap { $0 > 0 ? $0 : nil }
         let isFromNow = version == .newest || version == .any
         sendsInitialEvents = asked ?? isFromNow
-        marksInitialEventsEnd = asked == true && allowsBookmarks
+        marksInitialEventsEnd = sendsInitialEvents && allowsBookmarks
     }
 
-    /// A watch from a revision goes on from there even when this machine is behind: what it has
-    /// not applied yet comes as changes. Kubernetes waits in the same way.
+    /// A watch from a revision that this machine has not reached waits for it as a list does, and
+    /// is then refused. Kubernetes waits without end, so that a client who knows the revision from
+    /// before a restore misses changes and is not told.
     var requirement: APIRequirement {
         switch version {
         case .newest: .consistentRead

@@ -132,9 +132,29 @@ package struct WatchStream: Sendable {
         let isShared = format.shape == .document && filter.definition.conversion == nil
         if isShared, let made = shared[keyPath: path] { return made }
         var output: [UInt8] = []
-        append(type, document, version: version, to: &output)
+        let shown = shared.change.document == nil ? ended(document) : document
+        append(type, shown, version: version, to: &output)
         if isShared { shared[keyPath: path] = output }
         return output
+    }
+
+    /// A removed object as its watchers see it last. Kubernetes writes that a grace period is over
+    /// before it removes the object. Here the removal is the only write, so the event says it, and
+    /// with the time at which it is made, since the Store keeps none of a removal.
+    private func ended(_ document: Document) -> Document {
+        guard filter.definition.strategy.deletion.gracePeriod != nil else { return document }
+        var json = document.json
+        if json["metadata"]?["deletionGracePeriodSeconds"] == 0 { return document }
+        if let end = json["metadata"]?["deletionTimestamp"]?.string {
+            // Times in this form are ordered as their texts.
+            json[path: ["metadata", "deletionTimestamp"]] = .string(min(end, wall.rfc3339))
+            json[path: ["metadata", "deletionGracePeriodSeconds"]] = 0
+        } else {
+            json.markForDeletion(grace: 0, at: wall)
+        }
+        return Document(
+            bytes: json.bytes, createRevision: document.createRevision,
+            modRevision: document.modRevision)
     }
 
     /// Tells the client that it has seen everything up to that revision.
