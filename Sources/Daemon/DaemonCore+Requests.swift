@@ -220,17 +220,21 @@ extension DaemonCore {
     ) {
         switch outcome {
         case .respond(let response):
+            // Others may have deleted what was left of a collection.
+            let whole = response.code == 200 ? pending.wholeResponse(for: number) : nil
             pending.remove(number)
-            out.append(.respond(ticket, response))
+            out.append(.respond(ticket, whole?.finish(at: store.revision) ?? response))
         case .commit(let proposal):
             guard evaluations <= configuration.limits.evaluationsMax else {
                 pending.remove(number)
                 out.append(.respond(ticket, .status(Self.contended)))
                 return
             }
+            if proposal.mustRepeat { pending.notePart(proposal.response, number) }
+            let response = pending.wholeResponse(for: number) ?? proposal.response
             commit(
                 number, preconditions: proposal.preconditions, operations: proposal.operations,
-                proposal.mustRepeat ? nil : proposal.response, at: now)
+                proposal.mustRepeat ? nil : response, at: now)
         case .watch(let stream):
             pending.remove(number)
             beginWatch(ticket, stream, of: client, initialEvents: nil, at: now, into: &out)

@@ -72,6 +72,8 @@ struct PendingTable: Sendable {
     private var bySequence: [UInt64: Ticket] = [:]
     /// What webhooks have said of writes.
     private var answers: [Ticket: WebhookAnswers] = [:]
+    /// What clients are told in the end whose deletions take several transactions.
+    private var wholeResponses: [Ticket: PendingResponse] = [:]
     /// Numbers that wait for an index or a revision, in order of their arrival.
     private(set) var waitingReads: [Ticket] = []
     private(set) var nextSequence: UInt64 = 1
@@ -139,6 +141,15 @@ struct PendingTable: Sendable {
         answers.isEmpty ? nil : answers[number]
     }
 
+    /// Only the first part of a deletion has seen all objects, so its response is the one to stay.
+    mutating func notePart(_ response: PendingResponse, _ number: Ticket) {
+        if wholeResponses[number] == nil { wholeResponses[number] = response }
+    }
+
+    func wholeResponse(for number: Ticket) -> PendingResponse? {
+        wholeResponses.isEmpty ? nil : wholeResponses[number]
+    }
+
     mutating func restartEvaluations(_ number: Ticket) { entries[number]?.evaluations = 0 }
 
     @discardableResult
@@ -146,6 +157,7 @@ struct PendingTable: Sendable {
         guard let entry = entries.removeValue(forKey: number) else { return nil }
         bytes -= entry.weight
         if !answers.isEmpty { note(nil, number) }
+        if !wholeResponses.isEmpty { wholeResponses[number] = nil }
         forget(number, entry.phase)
         deadlines.cancel(number)
         if case .client(let client, _) = entry.origin {

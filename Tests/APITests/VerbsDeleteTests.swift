@@ -245,10 +245,37 @@ struct VerbsDeleteTests {
                 .post, maps, Sample.configMap("a\(index)", labels: labels), code: 201)
         }
         let revision = harness.store.revision.number
-        try harness.expect(.delete, "\(maps)?labelSelector=app%3Dweb", code: 200)
+        let path = "\(maps)?labelSelector=app%3Dweb"
+        let listed = try harness.expect(.get, path, code: 200)
+        #expect(try harness.expect(.delete, path + "&dryRun=All", code: 200) == listed)
+        #expect(try harness.expect(.delete, path, code: 200) == listed)
         #expect(harness.store.revision.number == revision + 3)
         let rest = try harness.expect(.get, maps, code: 200)
         #expect(rest["items"]?.array?.count == 1)
+    }
+
+    @Test(
+        "A collection that goes is shown in the form that the client asks for",
+        arguments: ["Table", "PartialObjectMetadataList"])
+    func collectionInForm(_ kind: String) throws {
+        var harness = try VerbsHarness()
+        try harness.expect(.post, maps, Sample.configMap("a"), code: 201)
+        let accept = "application/json;as=\(kind);v=v1;g=meta.k8s.io"
+        let listed = try harness.expect(.get, maps, code: 200, accept: accept)
+        #expect(listed["kind"]?.string == kind)
+        #expect(try harness.expect(.delete, maps, code: 200, accept: accept) == listed)
+    }
+
+    @Test("Preconditions may stand in the query of a deletion without a body")
+    func preconditionsInQuery() throws {
+        var harness = try VerbsHarness()
+        let map = try harness.expect(.post, maps, Sample.configMap("a"), code: 201)
+        let uid = try #require(map["metadata"]?["uid"]?.string)
+        try harness.expect(.delete, "\(maps)/a?uid=x", code: 409)
+        try harness.expect(.delete, "\(maps)/a?resourceVersion=1", code: 409)
+        try harness.expect(.delete, "\(maps)/a?uid=&resourceVersion=&dryRun=All", code: 200)
+        try harness.expect(.delete, "\(maps)?resourceVersion=0", ["dryRun": ["All"]], code: 200)
+        try harness.expect(.delete, "\(maps)/a?uid=\(uid)&resourceVersion=3", code: 200)
     }
 
     @Test("No more of a collection goes than the client's limit")

@@ -46,6 +46,7 @@ struct VerbsHarness {
     /// Runs a request to its end, with retries on conflicts.
     mutating func run(_ request: APIRequest) throws -> APIResponse {
         var answers: WebhookAnswers?
+        var first: PendingResponse?
         for _ in 0..<9 {
             switch api.handle(
                 request, snapshot: try snapshot(for: request), at: wall, after: answers)
@@ -55,8 +56,9 @@ struct VerbsHarness {
                 return response
             case .commit(let commit):
                 guard case .committed(let revision) = try apply(commit) else { continue }
-                if commit.mustRepeat { continue }
-                return commit.response.finish(at: revision)
+                let response = first ?? commit.response
+                guard commit.mustRepeat else { return response.finish(at: revision) }
+                first = response
             case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys:
                 throw HarnessError(what: "the request is answered by a stream")
             }

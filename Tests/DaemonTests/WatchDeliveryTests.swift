@@ -102,6 +102,18 @@ import Testing
         }
     }
 
+    @Test func `a collection that goes in several transactions is told of as a whole`() throws {
+        var machine = try OneMachine()
+        let path = "/api/v1/namespaces/default/secrets"
+        let names = (1_000...1_000 + APILimits().deletedAtOnceMax).map { "s\($0)" }
+        for name in names {
+            machine.request(.post, path, body: #"{"metadata":{"name":"\#(name)"}}"#)
+        }
+        let ticket = machine.request(.delete, path)
+        let list = try JSON(parsing: #require(machine.responses[ticket]).body)
+        #expect(list["items"]?.array?.compactMap { $0["metadata"]?["name"]?.string } == names)
+    }
+
     @Test func `a Service is gossiped as soon as it is there, and its end too`() throws {
         var machine = try OneMachine()
         let path = "/api/v1/namespaces/default/services"

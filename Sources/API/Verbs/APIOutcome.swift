@@ -75,7 +75,8 @@ package struct Commit: Sendable {
     package var operations: [Operation]
     package var response: PendingResponse
     /// Whether the request is only done in part (a deletecollection of very many objects): after
-    /// the commit the daemon evaluates it again and does not answer yet.
+    /// the commit the daemon evaluates it again and does not answer yet. In the end it answers with
+    /// the response of the first part, which tells of all.
     package var mustRepeat = false
 
     package init(

@@ -6,7 +6,8 @@ import Store
 extension Evaluation {
     /// Deletes all objects that the selectors choose. One transaction takes a bounded number;
     /// when there are more, the commit says that the request must be evaluated again. A client who
-    /// sets a limit loses no more than that, so nothing is repeated for him.
+    /// sets a limit loses no more than that, so nothing is repeated for him. The answer holds all
+    /// that is to go, also in later transactions.
     mutating func deleteCollection(
         _ target: ResourceTarget, _ query: QueryParameters, _ options: DeleteOptions
     ) throws(StatusError) -> Planned {
@@ -14,10 +15,9 @@ extension Evaluation {
         let filter = try ObjectFilter(target, query, limits: configuration.limits)
         let limit = try ReadOptions.list(query).limit
         var writes = Writes()
-        var items: [JSON] = []
         var count = 0
         var bytes = 0
-        var hasMore = false
+        var firstLeft: Int?
         var matches: [(key: Key, document: Document)] = []
         let converted = try converted(filter, limit: limit ?? .max)
         snapshot.forEach(in: filter.range) { key, document in
@@ -25,7 +25,7 @@ extension Evaluation {
             if filter.matches(key, document) { matches.append((key, document)) }
             return limit.map { matches.count < $0 } ?? true
         }
-        for (key, document) in matches {
+        for (index, key) in matches.lazy.map(\.key).enumerated() {
             var single = target
             single.namespace = key.namespace
             single.name = key.name
@@ -37,41 +37,32 @@ extension Evaluation {
                 guard let inquiry, inquiry.isOpen, !inquiry.isFull else { throw error }
                 continue
             }
-            guard case .commit(let commit) = planned else {
-                items.append(document.servedJSON)
-                continue
-            }
+            guard case .commit(let commit) = planned else { continue }
             let size = commit.operations.reduce(0) { size, operation in
                 if case .put(_, let text) = operation { return size + text.count }
                 return size
             }
             if count > 0, !fits(writes, commit, count: count, bytes: bytes + size) {
-                hasMore = true
+                firstLeft = index
                 break
             }
             count += 1
             bytes += size
             writes.preconditions += commit.preconditions
             writes.operations += commit.operations
-            items.append(document.servedJSON)
         }
-        if !target.definition.itemsNameType {
-            for index in items.indices {
-                for name in ["apiVersion", "kind"] { items[index][name] = nil }
-            }
-        }
-        let list: JSON = [
-            "kind": .string(target.definition.listKind),
-            "apiVersion": .string(target.resource.apiVersion),
-            "metadata": ["resourceVersion": .string(snapshot.revision.description)],
-            "items": .array(items),
-        ]
-        let response = pending(plain: list)
+        if limit != nil, let firstLeft { matches.removeSubrange(firstLeft...) }
+        let list = DocumentList(
+            definition: target.definition,
+            metadata: ["resourceVersion": .string(snapshot.revision.description)],
+            documents: matches.map(\.document))
+        let response = PendingResponse(
+            code: 200, body: .list(list), format: format, warnings: [], written: nil, wall: wall)
         guard !writes.operations.isEmpty, !options.isDryRun else {
             return .answer(response, snapshot.revision)
         }
         var commit = writes.commit(response)
-        commit.mustRepeat = hasMore && limit == nil
+        commit.mustRepeat = firstLeft != nil && limit == nil
         return .commit(commit)
     }
 

@@ -47,6 +47,10 @@ struct DeleteOptions: Sendable, Equatable {
             dryRun += body["dryRun"].strings
             uid = body["preconditions"]?["uid"]?.string
             resourceVersion = body["preconditions"]?["resourceVersion"]?.string
+        } else {
+            // Beside a body, a version in the query is that of the list of a deletecollection.
+            uid = query.first("uid").flatMap { $0.isEmpty ? nil : $0 }
+            resourceVersion = query.first("resourceVersion").flatMap { $0.isEmpty ? nil : $0 }
         }
         if let policy {
             propagation = PropagationPolicy(rawValue: policy)

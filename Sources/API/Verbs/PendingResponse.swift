@@ -14,6 +14,8 @@ package struct PendingResponse: Sendable {
         case plain(JSON)
         /// A document whose `metadata.resourceVersion` is the revision, such as a Scale.
         case derived(JSON)
+        /// What a deletecollection has found. It is written only when it is sent.
+        indirect case list(DocumentList)
     }
 
     var code: Int
@@ -49,6 +51,8 @@ package struct PendingResponse: Sendable {
     private func written(at revision: Revision) -> [UInt8] {
         let json: JSON
         switch body {
+        case .list(let list):
+            return list.bytes(in: format, now: wall)
         case .plain(let document):
             json = document
         case .unversioned(let document, let definition):
@@ -73,6 +77,7 @@ package struct PendingResponse: Sendable {
     package func result(at revision: Revision) -> WriteResult {
         if let written { return .success(written.withResourceVersion(revision)) }
         switch body {
+        case .list(let list): return .success(["metadata": list.metadata])
         case .plain(let document), .unversioned(let document, _): return .success(document)
         case .derived(let document), .document(let document, _):
             return .success(document.withResourceVersion(revision))

@@ -54,24 +54,9 @@ extension Evaluation {
         page.converted = try converted(filter, after: page.start, limit: options.limit ?? .max)
         page.fill(from: snapshot)
         let metadata = page.metadata(snapshot.revision, begun: options.token?.begun ?? wall)
-        let body: [UInt8]
-        switch format.shape {
-        case .document, .aggregatedDiscovery:
-            body = page.concatenated(metadata)
-        case .partialMetadata, .partialMetadataList:
-            let items = page.documents.map {
-                ResourceDefinition.partialMetadata($0.servedJSON)
-            }
-            body = format.bytes(of: [
-                "kind": "PartialObjectMetadataList", "apiVersion": "meta.k8s.io/v1",
-                "metadata": metadata, "items": .array(items),
-            ])
-        case .table(let include):
-            let table = target.definition.table(
-                page.documents.map(\.servedJSON), listMetadata: metadata, include: include,
-                now: wall)
-            body = format.bytes(of: table)
-        }
+        let list = DocumentList(
+            definition: filter.definition, metadata: metadata, documents: page.documents)
+        let body = list.bytes(in: format, now: wall)
         return APIResponse(code: 200, contentType: format.contentType, body: body)
     }
 }
@@ -85,7 +70,6 @@ private struct Page {
     /// What a webhook made of the documents that are kept in other versions.
     var converted: [Key: Document] = [:]
     private(set) var documents: [Document] = []
-    private var size = 0
     private var next: Key?
     private var remaining: Int?
 
@@ -108,12 +92,12 @@ private struct Page {
         let definition = filter.definition
         guard definition.constants.isEmpty else {
             for (key, document) in definition.constantSnapshot(at: snapshot.revision)
-            where filter.matches(key, document) { append(document) }
+            where filter.matches(key, document) { documents.append(document) }
             return
         }
         if let key = filter.onlyKey {
             guard let document = snapshot[key].map({ served($0, key) }) else { return }
-            if filter.matches(key, document) { append(renewed(document, key)) }
+            if filter.matches(key, document) { documents.append(renewed(document, key)) }
             return
         }
         let limit = options.limit ?? .max
@@ -126,7 +110,7 @@ private struct Page {
                 hasMore = true
                 return false
             }
-            append(renewed(document, key))
+            documents.append(renewed(document, key))
             last = key
             return true
         }
@@ -140,11 +124,6 @@ private struct Page {
         contacts?.renewed(document, key: key) ?? document
     }
 
-    private mutating func append(_ document: Document) {
-        documents.append(document)
-        size += document.bytes.count + 48
-    }
-
     func metadata(_ revision: Revision, begun: WallTime) -> JSON {
         var metadata: JSON = ["resourceVersion": .string(revision.description)]
         if let next {
@@ -154,23 +133,5 @@ private struct Page {
         }
         if let remaining { metadata["remainingItemCount"] = .integer(Int64(remaining)) }
         return metadata
-    }
-
-    /// The list as the stored texts one after the other.
-    func concatenated(_ metadata: JSON) -> [UInt8] {
-        let definition = filter.definition
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(size + 256)
-        bytes.append(contentsOf: "{\"kind\":\"\(definition.listKind)\",\"apiVersion\":\"".utf8)
-        bytes.append(contentsOf: definition.resource.apiVersion.utf8)
-        bytes.append(contentsOf: "\",\"metadata\":".utf8)
-        metadata.write(into: &bytes)
-        bytes.append(contentsOf: ",\"items\":[".utf8)
-        for (index, document) in documents.enumerated() {
-            if index > 0 { bytes.append(UInt8(ascii: ",")) }
-            definition.renderer.append(document, namesType: definition.itemsNameType, to: &bytes)
-        }
-        bytes.append(contentsOf: "]}\n".utf8)
-        return bytes
     }
 }
