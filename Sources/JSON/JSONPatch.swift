@@ -108,7 +108,9 @@ public struct JSONPatch: Sendable, Equatable {
             }
             try add(value, at: path, to: &document, verb: "copy")
         case .test(let path, let value):
-            guard (document[pointer: path] ?? .null) == value else {
+            // What is missing counts as null only where it could be.
+            let hasPlace = path.names.isEmpty || document[pointer: path.parent]?.isContainer == true
+            guard hasPlace, (document[pointer: path] ?? .null) == value else {
                 throw PatchError(
                     "testing value \(path) failed: test failed", isFailedTest: true)
             }

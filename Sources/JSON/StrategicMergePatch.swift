@@ -93,7 +93,6 @@ private enum StrategicMerge {
             replacement[directive] = nil
             return replacement
         case "delete": return JSONObject()
-        case "merge": break
         default:
             guard let unknown = patch[directive] else { break }
             throw PatchError(
@@ -103,6 +102,9 @@ private enum StrategicMerge {
         var removed: Set<String> = []
         for (name, value) in patch where name != directive && name != retainKeys {
             let list = listName(name)
+            if let list, name.hasPrefix(orderPrefix) {
+                try check(order: value, of: patch[list]?.array ?? [], schema?.member(list))
+            }
             if let list, !isForemost(name, of: list, in: patch) { continue }
             if list == nil, value.isNull {
                 removed.insert(name)
@@ -123,6 +125,28 @@ private enum StrategicMerge {
             return String(name.dropFirst(prefix.count))
         }
         return nil
+    }
+
+    /// An order must name all that the patch adds to the list or changes in it, and in the same
+    /// sequence.
+    private static func check(
+        order: JSON, of changes: [JSON], _ schema: (any MergeSchema)?
+    ) throws(PatchError) {
+        guard let places = order.array else {
+            throw PatchError("the order of a list must be a list, but it is \(order.goText)")
+        }
+        guard !places.isEmpty else { return }
+        let key = schema?.patchMergeKey
+        func identity(_ element: JSON) -> JSON { key.flatMap { element[$0] } ?? element }
+        var rest = places[...]
+        for change in changes where change[directive] == nil {
+            guard let place = rest.firstIndex(where: { identity($0) == identity(change) }) else {
+                throw PatchError(
+                    "The order in patch list:\n\(JSON.array(changes).goText)\n doesn't match "
+                        + "$setElementOrder list:\n\(order.goText)\n")
+            }
+            rest = rest[(place + 1)...]
+        }
     }
 
     /// Whether a list is merged for the sake of this directive: there is neither the list itself

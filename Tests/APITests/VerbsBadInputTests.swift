@@ -43,6 +43,11 @@ struct VerbsBadInputTests {
                 "error decoding patch: json: cannot unmarshal object into Go value of type "
                     + "[]handlers.jsonPatchOp"
             ),
+            (
+                "json-patch+json", "[1]",
+                "error decoding patch: json: cannot unmarshal number into Go value of type "
+                    + "handlers.jsonPatchOp"
+            ),
             ("strategic-merge-patch+json", "x", "invalid character 'x'"),
             (
                 "strategic-merge-patch+json", "[]",

@@ -42,6 +42,7 @@ import Testing
         (#"[{"op":"replace","path":"/l/2","value":1}]"#,
             "replace operation does not apply: doc is missing key: /l/2: missing value"),
         (#"[{"op":"test","path":"/a","value":2}]"#, "testing value /a failed: test failed"),
+        (#"[{"op":"test","path":"/x/y","value":null}]"#, "testing value /x/y failed: test failed"),
         (#"[{"op":"copy","from":"/x","path":"/y"}]"#,
             "copy operation does not apply: doc is missing from path: /x: missing value"),
         (#"[{"op":"add","path":"/l/3","value":1}]"#,
@@ -176,6 +177,23 @@ import Testing
                 == bare)
         #expect(throws: PatchError("unknown patch type: frob in map: map[$patch:frob]")) {
             try labels(#"{"metadata":{"labels":{"$patch":"frob"}}}"#)
+        }
+    }
+
+    @Test(arguments: [
+        (#"{"$patch":"merge"}"#, "unknown patch type: merge in map: map[$patch:merge]"),
+        (#"{"$setElementOrder/containers":"a"}"#,
+            "the order of a list must be a list, but it is a"),
+        (#"{"$setElementOrder/containers":[{"name":"a"}],"containers":[{"name":"b"}]}"#,
+            "The order in patch list:\n[map[name:b]]\n doesn't match $setElementOrder list:\n"
+                + "[map[name:a]]\n"),
+        (#"{"$setElementOrder/tolerations":[1,2],"tolerations":[2,1]}"#,
+            "The order in patch list:\n[2 1]\n doesn't match $setElementOrder list:\n[1 2]\n"),
+    ])
+    func directivesWithoutSenseAreRefused(spec: String, message: String) {
+        #expect(throws: PatchError(message)) {
+            try parsed(Self.containers).strategicallyMerged(
+                with: ["spec": parsed(spec)], schema: TestSchema.deployment)
         }
     }
 

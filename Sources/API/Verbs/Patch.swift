@@ -48,6 +48,10 @@ enum PatchBody: Sendable {
             throw StatusError(
                 .badRequest, "error decoding patch: " + json.mismatch(to: "[]handlers.jsonPatchOp"))
         }
+        if let entry = entries.first(where: { $0.object == nil && !$0.isNull }) {
+            throw StatusError(
+                .badRequest, "error decoding patch: " + entry.mismatch(to: "handlers.jsonPatchOp"))
+        }
         do {
             return try JSONPatch(.array(entries))
         } catch {
