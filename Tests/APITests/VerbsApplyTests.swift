@@ -68,6 +68,41 @@ struct VerbsApplyTests {
             .patch, "\(path)?fieldManager=kubectl", after, code: 409, contentType: yaml)
     }
 
+    @Test("What kubectl applied is noted as it was sent, in the way that Go writes it")
+    func lastApplied() throws {
+        var harness = try VerbsHarness()
+        let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+        let maps = "/api/v1/namespaces/default/configmaps"
+        var map = Sample.configMap("a")
+        map[path: ["metadata", "annotations"]] = [annotation: "{}"]
+        try harness.expect(.post, maps, map, code: 201)
+        let sent: JSON = [
+            "kind": "ConfigMap", "apiVersion": "v1", "metadata": ["name": "a"],
+            "data": ["b": "<&>", "a": ""],
+        ]
+        let answer = try harness.expect(
+            .patch, "\(maps)/a?fieldManager=kubectl", sent, code: 200, contentType: yaml)
+        #expect(
+            answer["metadata"]?["annotations"]?[annotation]?.string
+                == #"{"apiVersion":"v1","data":{"a":"","b":"\u003c\u0026\u003e"},"#
+                + #""kind":"ConfigMap","metadata":{"name":"a"}}"# + "\n")
+    }
+
+    @Test("A configuration needs a name only to make an object")
+    func nameless() throws {
+        var harness = try VerbsHarness()
+        let url = "\(path)?fieldManager=alice"
+        var nameless = configuration(replicas: 2)
+        nameless[path: ["metadata", "name"]] = nil
+        let status = try harness.expect(.patch, url, nameless, code: 400, contentType: yaml)
+        #expect(
+            status["message"]?.string
+                == "the name of the object (web based on URL) was undeterminable: "
+                + "name must be provided")
+        try harness.expect(.patch, url, configuration(replicas: 2), code: 201, contentType: yaml)
+        try harness.expect(.patch, url, nameless, code: 200, contentType: yaml)
+    }
+
     @Test("A field of another manager is a conflict unless it is taken by force")
     func conflict() throws {
         var harness = try VerbsHarness()

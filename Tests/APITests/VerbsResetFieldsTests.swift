@@ -22,6 +22,7 @@ struct VerbsResetFieldsTests {
         func object(_ spec: Int, _ status: Int) throws -> JSON {
             [
                 "apiVersion": .string(apiVersion), "kind": .string(kind),
+                "metadata": ["name": .string(String(path.split(separator: "/").last ?? ""))],
                 "spec": try JSON(parsing: specs[spec]),
                 "status": try JSON(parsing: statuses[status]),
             ]

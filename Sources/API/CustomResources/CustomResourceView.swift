@@ -81,19 +81,19 @@ extension JSON {
         switch self {
         case .null: "<no value>"
         case .string(let text): text
-        case .array, .object: sorted.text
+        case .array, .object: sortedByNames.text
         case .bool, .integer, .number: text
         }
     }
 
     /// The same document with the members of its objects in the order of their names.
-    private var sorted: JSON {
+    var sortedByNames: JSON {
         switch self {
-        case .array(let elements): .array(elements.map(\.sorted))
+        case .array(let elements): .array(elements.map(\.sortedByNames))
         case .object(let members):
             .object(
                 JSONObject(
-                    members.sorted { $0.name < $1.name }.map { ($0.name, $0.value.sorted) }))
+                    members.sorted { $0.name < $1.name }.map { ($0.name, $0.value.sortedByNames) }))
         default: self
         }
     }

@@ -15,10 +15,9 @@ extension Evaluation {
         let ownership = ownership(target)
         let schema = target.definition.documentSchema
         func merged(force: Bool) throws(ServerSideApply.Failure) -> JSON {
-            let merged = try ownership.apply(applied, to: live, force: force) { document in
+            try ownership.apply(applied, to: live, force: force) { document in
                 schema.normalize(&document, keepsZeros: false)
             }
-            return noting(applied, in: merged)
         }
         do throws(ServerSideApply.Failure) {
             return try merged(force: options.force)
@@ -45,18 +44,35 @@ extension Evaluation {
 
     /// Keeps the annotation true for those who still apply from their own side, as long as there is
     /// room for it.
-    private func noting(_ applied: JSON, in merged: JSON) -> JSON {
+    ///
+    /// - Parameter sent: the configuration before anything was added to it or written anew.
+    func noting(_ sent: JSON, in merged: JSON) -> JSON {
         guard options.manager == "kubectl",
             !(merged[path: Self.lastApplied]?.string ?? "").isEmpty
         else { return merged }
-        var configuration = applied
+        var configuration = sent
         configuration[path: Self.lastApplied] = nil
         var merged = merged
-        merged[path: Self.lastApplied] = .string(configuration.text + "\n")
+        merged[path: Self.lastApplied] = .string(configuration.marshalled + "\n")
         let size = (merged["metadata"]?["annotations"] ?? [:]).members.reduce(0) {
             $0 + $1.name.utf8.count + ($1.value.string ?? "").utf8.count
         }
         if size > annotationBytesMax { merged[path: Self.lastApplied] = nil }
         return merged
+    }
+}
+
+extension JSON {
+    /// The text as Go writes maps, which is what kubectl compares it with: members by their names,
+    /// and the characters of HTML escaped. Those stand nowhere but in strings.
+    fileprivate var marshalled: String {
+        var text = ""
+        for scalar in sortedByNames.text.unicodeScalars {
+            switch scalar {
+            case "<", ">", "&": text += "\\u00" + String(scalar.value, radix: 16)
+            default: text.unicodeScalars.append(scalar)
+            }
+        }
+        return text
     }
 }

@@ -30,7 +30,8 @@ extension Evaluation {
         try placeInNamespace(&applied, target)
 
         guard let current = try current(target) else {
-            return try create(applying: applied, target, warnings)
+            if name.isEmpty, target.subresource == nil { throw StatusError.nameless(target) }
+            return try create(applying: applied, sent: body.value, target, warnings)
         }
         let old = current.json
         if let version = applied["metadata"]?["resourceVersion"]?.string, !version.isEmpty,
@@ -40,7 +41,7 @@ extension Evaluation {
         }
         let uid = applied["metadata"]?["uid"]?.string ?? ""
         applied[path: ["metadata", "resourceVersion"]] = nil
-        var merged = try merged(applied, into: old, target)
+        var merged = try merged(applied, sent: body.value, into: old, target)
         if !uid.isEmpty { merged[path: ["metadata", "uid"]] = .string(uid) }
         try checkUIDStays(in: merged, old, target)
         return try replace(
@@ -58,7 +59,7 @@ extension Evaluation {
     }
 
     private mutating func create(
-        applying applied: JSON, _ target: ResourceTarget, _ warnings: [String]
+        applying applied: JSON, sent: JSON, _ target: ResourceTarget, _ warnings: [String]
     ) throws(StatusError) -> Planned {
         guard target.subresource == nil else {
             throw StatusError.notFound(target.resource, target.name ?? "")
@@ -71,7 +72,7 @@ extension Evaluation {
                     + "was found")
         }
         try authorizeCreation(of: target)
-        let fresh = try merged(applied, into: nil, target)
+        let fresh = try merged(applied, sent: sent, into: nil, target)
         return try create(target, fresh, warnings: warnings, code: 201, isApplied: true)
     }
 
@@ -113,10 +114,10 @@ extension Evaluation {
     }
 
     private func merged(
-        _ applied: JSON, into live: JSON?, _ target: ResourceTarget
+        _ applied: JSON, sent: JSON, into live: JSON?, _ target: ResourceTarget
     ) throws(StatusError) -> JSON {
         do throws(ServerSideApply.Failure) {
-            var merged = try apply(applied, to: live, target)
+            var merged = noting(sent, in: try apply(applied, to: live, target))
             // The last element may have gone from a list.
             target.definition.documentSchema.normalize(&merged, keepsZeros: false)
             return merged

@@ -12,12 +12,7 @@ extension Evaluation {
             body.value, duplicates: body.duplicates, isFitting: body.isFitting, options.validation)
         warnings += document.dropDoubleOwners()
         let name = document["metadata"]?["name"]?.string ?? ""
-        guard !name.isEmpty else {
-            throw StatusError(
-                .badRequest,
-                "the name of the object (\(target.name ?? "") based on URL) was undeterminable: "
-                    + "name must be provided")
-        }
+        guard !name.isEmpty else { throw StatusError.nameless(target) }
         guard name == target.name else {
             throw StatusError(
                 .badRequest,
@@ -219,4 +214,14 @@ extension Evaluation {
     // What writes through an endpoint do not own: a status is written apart.
     private static let everything = ServerSideApply.unowned(and: FieldSet())
     private static let allButSpec = ServerSideApply.unowned(and: FieldSet(fields: [["status"]]))
+}
+
+extension StatusError {
+    /// The refusal of an object that leaves its name to the URL.
+    static func nameless(_ target: ResourceTarget) -> StatusError {
+        StatusError(
+            .badRequest,
+            "the name of the object (\(target.name ?? "") based on URL) was undeterminable: "
+                + "name must be provided")
+    }
 }
