@@ -225,6 +225,7 @@ package struct ControlCore: Sendable {
         guard isSynced else { return }
         enqueue(WorkItem(.nodeLifecycle, .node(name)))
         enqueue(WorkItem(.bootstrap, ClusterState.wholeCluster))
+        if status == .alive { enqueue(WorkItem(.nodeLeases, NodeLeaseController.lease(name))) }
         // What runs there counts differently now, for its Services above all.
         for pod in state.pods(onNode: name) {
             if let record = state.record(pod.key) {

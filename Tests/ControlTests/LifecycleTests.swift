@@ -92,6 +92,19 @@ import Testing
             })
     }
 
+    @Test func aNodeWithoutConditionsKeepsItsPods() {
+        var cluster = ControlHarness.cluster(machines: 1)
+        cluster.user {
+            $0.must(.create(.nodes, ["metadata": ["name": "bare"]]))
+            $0.must(.create(.pods, Self.pod("p", on: "bare")))
+        }
+        cluster.run(for: .minutes(10))
+        let taints = Node(cluster.api[ObjectKey(.nodes, name: "bare")] ?? [:]).taints
+        #expect(taints.map(\.key) == ["node.kubernetes.io/not-ready"])
+        #expect(taints.map(\.effect) == ["NoSchedule"])
+        #expect(cluster.api.all(.pods).map { $0["metadata"]?["deletionTimestamp"] } == [nil])
+    }
+
     @Test func aCordonedNodeGetsTheTaint() {
         var cluster = ControlHarness.cluster(machines: 1)
         let key = ObjectKey(.nodes, name: "machine-1")

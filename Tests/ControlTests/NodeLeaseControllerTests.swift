@@ -32,6 +32,22 @@ import Testing
         #expect(nodes[0]["metadata"]?["ownerReferences"]?[0]?["name"] == "machine-1")
     }
 
+    @Test func aNodeGetsNeitherBeforeTheMeshKnowsItsMachine() throws {
+        var cluster = ControlHarness.cluster(machines: 1)
+        let name = try #require(MachineName("machine-2"))
+        cluster.user { $0.must(.create(.nodes, ControlHarness.node(name.text))) }
+        cluster.settle()
+        #expect(cluster.api.all(.leases).count == 1 && cluster.api.all(.csiNodes).count == 1)
+        // So a new leader takes the machines of which it has not heard.
+        cluster.feed(.peerStatus(name, .failed))
+        cluster.lead()
+        cluster.settle()
+        #expect(cluster.api.all(.leases).count == 1 && cluster.api.all(.csiNodes).count == 1)
+        cluster.feed(.peerStatus(name, .alive))
+        cluster.settle()
+        #expect(cluster.api.all(.leases).count == 2 && cluster.api.all(.csiNodes).count == 2)
+    }
+
     @Test func aLeaseThatSomebodyDeletedComesBack() {
         var cluster = ControlHarness.cluster(machines: 1)
         cluster.user { $0.must(.delete(key("machine-1"))) }

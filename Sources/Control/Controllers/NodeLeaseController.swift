@@ -6,12 +6,15 @@ package import Objects
 /// Nothing here depends on it: gossip tells who is alive. So it is written once, and the API tells
 /// the time of its renewal by what gossip knows (docs/decisions/0025). For such clients there is a
 /// CSINode, too, which names no drivers.
+///
+/// Both are a kubelet's work in Kubernetes, so they are made for live machines alone. A client that
+/// makes a Node may make them itself.
 package enum NodeLeaseController: Controller {
     private static let namespace = "kube-node-lease"
     /// Kubernetes' own; clients take a Lease that is older for that of a lost machine.
     private static let durationSeconds: JSON = 40
 
-    private static func lease(_ node: String) -> ObjectKey {
+    static func lease(_ node: String) -> ObjectKey {
         ObjectKey(.leases, namespace: namespace, name: node)
     }
 
@@ -31,7 +34,8 @@ package enum NodeLeaseController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let node = state.record(ObjectKey(.nodes, name: key.name)), !node.isBeingDeleted,
+        guard state.machines[key.name] == .alive,
+            let node = state.record(ObjectKey(.nodes, name: key.name)), !node.isBeingDeleted,
             let home = state.record(ObjectKey(.namespaces, name: namespace)),
             !home.isBeingDeleted
         else { return .nothing }

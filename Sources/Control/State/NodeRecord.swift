@@ -63,9 +63,11 @@ extension ClusterState {
         let isUnreachable = isMachineLost(node.name) || node.ready == "Unknown"
         if isUnreachable || node.ready != "True" {
             let key = isUnreachable ? WellKnownTaint.unreachable : WellKnownTaint.notReady
-            taints = [
-                Taint(key: key, effect: "NoSchedule"), Taint(key: key, effect: "NoExecute"),
-            ]
+            taints = [Taint(key: key, effect: "NoSchedule")]
+            // A Node that a client made may never have a condition, and it keeps its Pods.
+            if isUnreachable || node.ready != nil {
+                taints.append(Taint(key: key, effect: "NoExecute"))
+            }
         } else if isMachineAway(node.name) {
             taints = [Taint(key: WellKnownTaint.unreachable, effect: "NoSchedule")]
         }
