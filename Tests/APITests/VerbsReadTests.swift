@@ -117,6 +117,19 @@ struct VerbsReadTests {
         #expect(names(of: all).joined(separator: " ") == expected)
     }
 
+    @Test("What is in no namespace has the empty one, unless its kind has fields of its own")
+    func namespaceOfClusterScoped() throws {
+        var harness = try VerbsHarness()
+        let classes = "/apis/storage.k8s.io/v1/storageclasses"
+        try harness.expect(
+            .post, classes, ["metadata": ["name": "a"], "provisioner": "a.b/c"], code: 201)
+        for (selector, expected) in [("!=x", ["a"]), ("=", ["a"]), ("=x", [])] {
+            let path = "\(classes)?fieldSelector=metadata.namespace\(selector)"
+            #expect(names(of: try harness.expect(.get, path, code: 200)) == expected)
+        }
+        try harness.expect(.get, "/api/v1/nodes?fieldSelector=metadata.namespace=", code: 400)
+    }
+
     @Test("Pods are selected by the fields of their spec and status")
     func podFields() throws {
         var harness = try VerbsHarness()
@@ -136,6 +149,7 @@ struct VerbsReadTests {
         for (selector, expected) in [
             ("spec.hostNetwork=false", ["p", "q"]), ("spec.nodeName=default", []),
             ("spec.nodeName!=machine-3,status.phase=Pending", ["p", "q"]),
+            ("spec.host=machine-2", ["q"]), ("spec.host!=machine-2", ["p"]),
         ] {
             let found = try harness.expect(.get, "\(pods)?fieldSelector=\(selector)", code: 200)
             #expect(names(of: found) == expected, "\(selector)")

@@ -122,7 +122,9 @@ extension ResourceDefinition {
     func isSelectable(_ field: String) -> Bool {
         switch field {
         case "metadata.name": true
-        case "metadata.namespace": resource.isNamespaced
+        // Built-in kinds without fields of their own share one rule, whatever their scope.
+        case "metadata.namespace":
+            resource.isNamespaced || (custom == nil && selectableFields.isEmpty)
         default: selectableFields.contains { $0.name == field }
         }
     }

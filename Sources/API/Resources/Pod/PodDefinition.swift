@@ -31,6 +31,8 @@ extension ResourceDefinition {
         selectableFields: [
             SelectableField("spec.nodeName"), SelectableField("spec.restartPolicy"),
             SelectableField("spec.schedulerName"), SelectableField("spec.serviceAccountName"),
+            // The name that `spec.nodeName` had before v1.
+            SelectableField("spec.host") { $0["spec"]?.text("nodeName") ?? "" },
             SelectableField("spec.hostNetwork") {
                 ($0["spec"]?.flag("hostNetwork") ?? false) ? "true" : "false"
             },
