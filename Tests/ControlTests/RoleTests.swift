@@ -43,6 +43,48 @@ import Testing
         #expect(events.allSatisfy { $0["apiGroups"] == ["", "events.k8s.io"] })
     }
 
+    @Test(arguments: [
+        ("view", "extensions", "ingresses", "get list watch"),
+        ("view", "resource.k8s.io", "resourceclaims/status", "get list watch"),
+        (
+            "edit", "extensions", "deployments/rollback",
+            "create delete deletecollection patch update"
+        ),
+        (
+            "admin", "resource.k8s.io", "resourceclaims",
+            "create delete deletecollection get list patch update watch"
+        ),
+        ("system:kube-scheduler", "", "pods/finalizers", "update"),
+        ("system:kube-scheduler", "resource.k8s.io", "resourceslices", "get list watch"),
+        (
+            "system:kube-scheduler", "coordination.k8s.io", "leasecandidates",
+            "create delete deletecollection get list patch update watch"
+        ),
+    ])
+    func rolesNameWhatIsNotServedToo(
+        _ role: String, _ group: String, _ resource: String, _ verbs: String
+    ) {
+        func texts(_ list: JSON?) -> [String] { (list?.array ?? []).compactMap(\.string) }
+        let found = rules(ControlHarness.cluster(machines: 1), role).filter {
+            texts($0["apiGroups"]).contains(group) && texts($0["resources"]).contains(resource)
+        }
+        #expect(found.flatMap { texts($0["verbs"]) }.sorted().joined(separator: " ") == verbs)
+    }
+
+    @Test func schedulersMayElectALeaderAndNobodyHasTheRoleOfNodes() {
+        let cluster = ControlHarness.cluster(machines: 1)
+        let name = "system::leader-locking-kube-scheduler"
+        let role = cluster.api[ObjectKey(.roles, namespace: "kube-system", name: name)]
+        #expect(role?["rules"]?[2]?["resources"] == ["leasecandidates", "leases"])
+        let binding = cluster.api[ObjectKey(.roleBindings, namespace: "kube-system", name: name)]
+        #expect(binding?["roleRef"]?["name"]?.string == name)
+        #expect(
+            binding?["subjects"]?.array?.compactMap { $0["name"]?.string }
+                == ["system:kube-scheduler", "kube-scheduler"])
+        let nodes = cluster.api[ObjectKey(.clusterRoleBindings, name: "system:node")]
+        #expect(nodes?["subjects"] == [])
+    }
+
     @Test func aRoleContainsThoseThatItIsMadeOf() {
         let cluster = ControlHarness.cluster(machines: 1)
         let view = rules(cluster, "view")

@@ -64,7 +64,10 @@ extension DefaultRoles {
             ]),
         role(
             "system:heapster",
-            rules: [rule(read, groups: [""], ["events", "namespaces", "nodes", "pods"])]),
+            rules: [
+                rule(read, groups: [""], ["events", "namespaces", "nodes", "pods"]),
+                rule(read, groups: ["extensions"], ["deployments"]),
+            ]),
         role(
             "system:kube-aggregator",
             rules: [rule(read, groups: [""], ["endpoints", "services"])]),
@@ -103,7 +106,9 @@ extension DefaultRoles {
         rule(
             ["update"] + read, groups: ["coordination.k8s.io"], ["leases"],
             names: ["kube-scheduler"]),
+        rule(write + read, groups: ["coordination.k8s.io"], ["leasecandidates"]),
         rule(["delete"] + read, groups: [""], ["pods"]),
+        rule(["update"], groups: [""], ["pods/finalizers"]),
         rule(["create"], groups: [""], ["bindings", "pods/binding"]),
         rule(["patch", "update"], groups: [""], ["pods/status"]),
         rule(
@@ -113,12 +118,17 @@ extension DefaultRoles {
                 "replicationcontrollers", "services",
             ]),
         rule(read, groups: ["apps"], ["replicasets", "statefulsets"]),
+        rule(read, groups: ["extensions"], ["replicasets"]),
         rule(read, groups: ["policy"], ["poddisruptionbudgets"]),
         rule(["create"], groups: ["authentication.k8s.io"], ["tokenreviews"]),
         rule(["create"], groups: ["authorization.k8s.io"], ["subjectaccessreviews"]),
         rule(
             read, groups: ["storage.k8s.io"],
             ["csidrivers", "csinodes", "csistoragecapacities", "volumeattachments"]),
+        rule(read, groups: ["resource.k8s.io"], ["deviceclasses", "resourceslices"]),
+        rule(
+            ["patch", "update"] + read, groups: ["resource.k8s.io"],
+            ["resourceclaims", "resourceclaims/status"]),
     ]
 
     private static let managerRules: [JSON] = [
@@ -163,5 +173,7 @@ extension DefaultRoles {
             ["create", "delete", "get", "patch", "update"], groups: ["storage.k8s.io"],
             ["csinodes"]),
         rule(read, groups: ["node.k8s.io"], ["runtimeclasses"]),
+        rule(["get"], groups: ["resource.k8s.io"], ["resourceclaims"]),
+        rule(["deletecollection"], groups: ["resource.k8s.io"], ["resourceslices"]),
     ]
 }

@@ -6,7 +6,7 @@ import Objects
 enum DefaultRoles {
     private static let group = "rbac.authorization.k8s.io"
     static let read = ["get", "list", "watch"]
-    private static let write = ["create", "delete", "deletecollection", "patch", "update"]
+    static let write = ["create", "delete", "deletecollection", "patch", "update"]
 
     static let roles: [JSON] = [
         role("cluster-admin", rules: [
@@ -56,27 +56,24 @@ enum DefaultRoles {
 
     /// The roles of the namespace `kube-system`.
     static let systemRoles: [JSON] = [
-        [
-            "apiVersion": .string("\(group)/v1"), "kind": "Role",
-            "metadata": metadata(extensionReader, namespace: "kube-system"),
-            "rules": [
+        systemRole(
+            extensionReader,
+            rules: [
                 rule(
                     read, groups: [""], ["configmaps"],
                     names: ["extension-apiserver-authentication"])
-            ],
-        ]
+            ]),
+        lockingRole("kube-controller-manager"), lockingRole("kube-scheduler"),
     ]
 
     static let systemBindings: [JSON] = [
-        [
-            "apiVersion": .string("\(group)/v1"), "kind": "RoleBinding",
-            "metadata": metadata("system::\(extensionReader)", namespace: "kube-system"),
-            "roleRef": [
-                "apiGroup": .string(group), "kind": "Role", "name": .string(extensionReader),
-            ],
-            "subjects": .array(
-                ["system:kube-controller-manager", "system:kube-scheduler"].map(subject(user:))),
-        ]
+        systemBinding(
+            "system::\(extensionReader)", of: extensionReader,
+            to: ["system:kube-controller-manager", "system:kube-scheduler"].map(subject(user:))),
+        lockingBinding(
+            "kube-controller-manager",
+            accounts: ["kube-controller-manager", "leader-election-controller"]),
+        lockingBinding("kube-scheduler", accounts: ["kube-scheduler"]),
     ]
 
     static let bindings: [JSON] = [
@@ -93,9 +90,8 @@ enum DefaultRoles {
         binding("system:kube-scheduler", user: "system:kube-scheduler"),
         binding("system:volume-scheduler", user: "system:kube-scheduler"),
         binding("system:node-proxier", user: "system:kube-proxy"),
-        binding(
-            "system:kube-dns",
-            to: [["kind": "ServiceAccount", "name": "kube-dns", "namespace": "kube-system"]]),
+        binding("system:kube-dns", to: [subject(account: "kube-dns")]),
+        binding("system:node", to: []),
     ]
 
     private static let discoveryPaths = [
@@ -139,9 +135,19 @@ enum DefaultRoles {
             ]),
         rule(write, groups: ["autoscaling"], ["horizontalpodautoscalers"]),
         rule(write, groups: ["batch"], ["cronjobs", "jobs"]),
+        // Nobody serves this group any more, but charts still make roles that name it, and their
+        // authors may give away only what they have.
+        rule(
+            write, groups: ["extensions"],
+            [
+                "daemonsets", "deployments", "deployments/rollback", "deployments/scale",
+                "ingresses", "networkpolicies", "replicasets", "replicasets/scale",
+                "replicationcontrollers/scale",
+            ]),
         rule(write, groups: ["policy"], ["poddisruptionbudgets"]),
         rule(write, groups: ["networking.k8s.io"], ["ingresses", "networkpolicies"]),
         rule(write + read, groups: ["coordination.k8s.io"], ["leases"]),
+        rule(write, groups: ["resource.k8s.io"], ["resourceclaims", "resourceclaimtemplates"]),
     ]
 
     private static let viewRules: [JSON] = [
@@ -170,11 +176,22 @@ enum DefaultRoles {
             ["horizontalpodautoscalers", "horizontalpodautoscalers/status"]),
         rule(read, groups: ["batch"], ["cronjobs", "cronjobs/status", "jobs", "jobs/status"]),
         rule(
+            read, groups: ["extensions"],
+            [
+                "daemonsets", "daemonsets/status", "deployments", "deployments/scale",
+                "deployments/status", "ingresses", "ingresses/status", "networkpolicies",
+                "replicasets", "replicasets/scale", "replicasets/status",
+                "replicationcontrollers/scale",
+            ]),
+        rule(
             read, groups: ["policy"],
             ["poddisruptionbudgets", "poddisruptionbudgets/status"]),
         rule(
             read, groups: ["networking.k8s.io"],
             ["ingresses", "ingresses/status", "networkpolicies"]),
+        rule(
+            read, groups: ["resource.k8s.io"],
+            ["resourceclaims", "resourceclaims/status", "resourceclaimtemplates"]),
         // What a cluster's metrics server adds to the role.
         rule(read, groups: ["metrics.k8s.io"], ["nodes", "pods"]),
     ]
@@ -231,6 +248,10 @@ enum DefaultRoles {
         ["apiGroup": .string(group), "kind": "User", "name": .string(user)]
     }
 
+    private static func subject(account: String) -> JSON {
+        ["kind": "ServiceAccount", "name": .string(account), "namespace": "kube-system"]
+    }
+
     private static func binding(_ name: String, to subjects: [JSON]) -> JSON {
         [
             "apiVersion": .string("\(group)/v1"), "kind": "ClusterRoleBinding",
@@ -238,6 +259,43 @@ enum DefaultRoles {
             "roleRef": ["apiGroup": .string(group), "kind": "ClusterRole", "name": .string(name)],
             "subjects": .array(subjects),
         ]
+    }
+
+    private static func systemRole(_ name: String, rules: [JSON]) -> JSON {
+        [
+            "apiVersion": .string("\(group)/v1"), "kind": "Role",
+            "metadata": metadata(name, namespace: "kube-system"), "rules": .array(rules),
+        ]
+    }
+
+    private static func systemBinding(
+        _ name: String, of role: String, to subjects: [JSON]
+    ) -> JSON {
+        [
+            "apiVersion": .string("\(group)/v1"), "kind": "RoleBinding",
+            "metadata": metadata(name, namespace: "kube-system"),
+            "roleRef": ["apiGroup": .string(group), "kind": "Role", "name": .string(role)],
+            "subjects": .array(subjects),
+        ]
+    }
+
+    /// What the copies of a program need to elect a leader.
+    private static func lockingRole(_ program: String) -> JSON {
+        systemRole(
+            "system::leader-locking-\(program)",
+            rules: [
+                rule(["watch"], groups: [""], ["configmaps"]),
+                rule(["get", "update"], groups: [""], ["configmaps"], names: [program]),
+                rule(
+                    ["create", "update"] + read, groups: ["coordination.k8s.io"],
+                    ["leasecandidates", "leases"]),
+            ])
+    }
+
+    private static func lockingBinding(_ program: String, accounts: [String]) -> JSON {
+        let name = "system::leader-locking-\(program)"
+        let user = subject(user: "system:\(program)")
+        return systemBinding(name, of: name, to: [user] + accounts.map(subject(account:)))
     }
 
     private static func metadata(
