@@ -128,9 +128,7 @@ enum FlowControlTable {
         let spec = document["spec"] ?? [:]
         let limited = spec["limited"]
         let queuing = limited?["limitResponse"]?["queuing"]
-        func cell(_ value: JSON?) -> JSON {
-            .string(value?.integer.map { String($0) } ?? "<none>")
-        }
+        func cell(_ value: JSON?) -> JSON { value ?? "<none>" }
         return [
             document.name, .string(spec.text("type")), cell(limited?["nominalConcurrencyShares"]),
             cell(queuing?["queues"]), cell(queuing?["handSize"]),

@@ -108,7 +108,7 @@ extension ResourceDefinition {
                 let parent = document["spec"]?["parentRef"] ?? [:]
                 let group = parent.text("group")
                 let parts = [
-                    parent.text("resource") + (group.isEmpty ? "" : "." + group),
+                    (parent.text("resource") + (group.isEmpty ? "" : "." + group)).lowercased(),
                     parent.text("namespace"), parent.text("name"),
                 ]
                 return [

@@ -89,8 +89,7 @@ enum EndpointTable {
 
     @Sendable static func sliceCells(_ document: JSON, _ now: WallTime) -> [JSON] {
         let ports = document.list("ports").map { port in
-            port["port"]?.integer.map(String.init)
-                ?? (port.text("name").isEmpty ? "*" : port.text("name"))
+            port["port"]?.integer.map(String.init) ?? port.text("name")
         }
         let addresses = document.list("endpoints").flatMap {
             $0.list("addresses").compactMap(\.string)
@@ -109,8 +108,8 @@ enum EndpointTable {
     private static func shortened(
         _ list: [String], of count: Int, orElse nothing: String
     ) -> JSON {
-        guard !list.isEmpty else { return .string(nothing) }
         let text = list.prefix(shownMax).joined(separator: ",")
+        guard !text.isEmpty else { return .string(nothing) }
         return .string(count > shownMax ? "\(text) + \(count - shownMax) more..." : text)
     }
 }

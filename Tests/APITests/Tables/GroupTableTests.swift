@@ -134,6 +134,16 @@ import Testing
             #"{"spec":{"parentRef":{"resource":"services","namespace":"n","name":"s"}}}"#,
             #"["x","services/n/s"]"#),
         Row(
+            .ipAddresses, #"{"spec":{"parentRef":{"group":"g","resource":"Rs","name":"N"}}}"#,
+            #"["x","rs.g/N"]"#),
+        Row(
+            .priorityLevelConfigurations,
+            #"""
+            {"spec":{"type":"Limited","limited":{"nominalConcurrencyShares":30,"limitResponse":
+             {"type":"Queue","queuing":{"queues":64,"handSize":8,"queueLengthLimit":50}}}}}
+            """#,
+            #"["x","Limited",30,64,8,50,"10m"]"#),
+        Row(
             .csiStorageCapacities, #"{"storageClassName":"fast","capacity":"1Gi"}"#,
             #"["x","2026-11-21T06:00:00Z"]"#),
         Row(

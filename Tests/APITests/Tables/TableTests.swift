@@ -110,6 +110,7 @@ import Testing
                 #"{"addressType":"IPv4","ports":[{"port":80}],"endpoints":"#
                     + #"[{"addresses":["10.0.0.1"]}]}"#) == ["x", "IPv4", "80", "10.0.0.1", "10m"])
         #expect(try row(.endpointSlices, "{}")[2...3] == ["<unset>", "<unset>"])
+        #expect(try row(.endpointSlices, #"{"ports":[{}]}"#)[2] == "<unset>")
     }
 
     @Test func eventsShowTheirObject() throws {
