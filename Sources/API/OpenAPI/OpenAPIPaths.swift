@@ -24,109 +24,155 @@ struct OpenAPIPaths {
         let collection = "\(root)\(scope)/\(resource.plural)"
         let object = "\(collection)/{name}"
         let type = definition.definitionName
-        var paths = [(collection, item(collectionOperations(type), hasName: false))]
-        let operations = objectOperations(type)
-        if !operations.isEmpty { paths.append((object, item(operations, hasName: true))) }
+        let home: [Parameter] = resource.isNamespaced ? [.namespace] : []
+        let list = Operation("list", method: "get", answer: listName)
+        var paths = [(collection, item(collectionOperations(list), at: home))]
+        let operations = objectOperations(type, verbs: definition.verbs)
+        if !operations.isEmpty { paths.append((object, item(operations, at: [.name] + home))) }
         if resource.isNamespaced, listName != nil {
             paths.append(
-                ("\(root)/\(resource.plural)", item([("get", "list", listName, nil)], all: true)))
+                ("\(root)/\(resource.plural)", item([list], at: [], suffix: "ForAllNamespaces")))
         }
         for subresource in definition.subresources {
-            paths.append(("\(object)/\(subresource.name)", item(of: subresource)))
+            let path = "\(object)/\(subresource.name)"
+            let operations = self.operations(of: subresource)
+            paths.append((path, item(operations, at: [.name] + home, of: subresource)))
+            guard subresource.name == "proxy" else { continue }
+            let deeper = item(
+                operations, at: [.name] + home + [.path], of: subresource, suffix: "WithPath")
+            paths.append(("\(path)/{path}", deeper))
         }
         return paths
     }
 
-    /// HTTP method, action, type of the answer, type of the body.
-    private typealias Operation = (method: String, action: String, type: String?, body: String?)
+    private struct Operation {
+        let action: String
+        let method: String
+        /// The type of the answer; nil when it is text or a stream.
+        let answer: String?
+        let body: String?
 
-    private func collectionOperations(_ type: String) -> [Operation] {
-        var operations: [Operation] = []
-        for (verb, operation) in [
-            ("list", ("get", "list", listName, nil)), ("create", ("post", "post", type, type)),
-            ("deletecollection", ("delete", "deletecollection", nil, nil)),
-        ] as [(String, Operation)] where definition.verbs.contains(verb) {
-            operations.append(operation)
+        init(_ action: String, method: String? = nil, answer: String?, body: String? = nil) {
+            self.action = action
+            self.method = method ?? action
+            self.answer = answer
+            self.body = body
         }
-        return operations
+
+        /// How its name begins, and what follows the group version there.
+        var words: (verb: String, detail: String) {
+            switch action {
+            case "get": ("read", "")
+            case "post": ("create", "")
+            case "put": ("replace", "")
+            case "deletecollection": ("delete", "Collection")
+            case "connect": ("connect", method.capitalizedFirst)
+            default: (action, "")
+            }
+        }
+
+        /// The codes of success, with their phrases.
+        var codes: [(String, String)] {
+            switch action {
+            case "post": [("200", "OK"), ("201", "Created"), ("202", "Accepted")]
+            case "put", "patch": [("200", "OK"), ("201", "Created")]
+            case "delete": [("200", "OK"), ("202", "Accepted")]
+            default: [("200", "OK")]
+            }
+        }
+
+        var needsBody: Bool { method != "delete" }
     }
 
-    private func objectOperations(_ type: String) -> [Operation] {
-        var operations: [Operation] = []
-        for (verb, operation) in [
-            ("get", ("get", "get", type, nil)), ("update", ("put", "put", type, type)),
-            ("patch", ("patch", "patch", type, "patch")),
-            ("delete", ("delete", "delete", nil, nil)),
-        ] as [(String, Operation)] where definition.verbs.contains(verb) {
-            operations.append(operation)
-        }
-        return operations
+    private static let patchName = APIPackage.meta.definitionPrefix + "Patch"
+    private static let statusName = AnswerTypes.status.definitionName
+    private static let optionsName = MetaV1.deleteOptions.definitionName
+
+    private func collectionOperations(_ list: Operation) -> [Operation] {
+        let type = definition.definitionName
+        let delete = Operation(
+            "deletecollection", method: "delete", answer: Self.statusName, body: Self.optionsName)
+        return [
+            ("list", list), ("create", Operation("post", answer: type, body: type)),
+            ("deletecollection", delete),
+        ].filter { definition.verbs.contains($0.0) }.map(\.1)
     }
 
+    private func objectOperations(_ type: String, verbs: [String]) -> [Operation] {
+        let deleted = definition.strategy.deletion.returnsObject ? type : Self.statusName
+        return [
+            ("get", Operation("get", answer: type)),
+            ("update", Operation("put", answer: type, body: type)),
+            ("patch", Operation("patch", answer: type, body: Self.patchName)),
+            ("delete", Operation("delete", answer: deleted, body: Self.optionsName)),
+        ].filter { verbs.contains($0.0) }.map(\.1)
+    }
+
+    private func operations(of subresource: Subresource) -> [Operation] {
+        func connections(_ methods: [String]) -> [Operation] {
+            methods.map { Operation("connect", method: $0, answer: nil) }
+        }
+        switch subresource.name {
+        case "log": return [Operation("get", answer: nil)]
+        case "attach", "exec", "portforward": return connections(["get", "post"])
+        case "proxy":
+            return connections(["get", "put", "post", "delete", "head", "patch"])
+        default:
+            let type =
+                OpenAPISection.subresourceTypes[subresource.kind]?.definitionName
+                ?? definition.definitionName
+            return subresource.verbs.contains("create")
+                ? [Operation("post", answer: type, body: type)]
+                : objectOperations(type, verbs: subresource.verbs)
+        }
+    }
+
+    /// - Parameters:
+    ///   - place: the parameters that stand in the path.
+    ///   - suffix: what tells the names of its operations from those of another path.
     private func item(
-        _ operations: [Operation], hasName: Bool = false, all: Bool = false
+        _ operations: [Operation], at place: [Parameter], of subresource: Subresource? = nil,
+        suffix: String = ""
     ) -> JSON {
+        let kind: JSON = [
+            "group": .string(subresource?.group ?? resource.group),
+            "kind": .string(subresource?.kind ?? resource.kind),
+            "version": .string(subresource?.version ?? resource.version),
+        ]
+        let part = subresource?.name ?? ""
+        let area = place.contains(.namespace) ? "Namespaced" : ""
+        let subject = area + resource.kind + part.capitalizedFirst + suffix
+        let group = groupName
+        let tag = group.prefix(1).lowercased() + group.dropFirst() + "_\(resource.version)"
         var json: JSON = [:]
         for operation in operations {
-            json[operation.method] = self.operation(operation, kind: resource.kindJSON, suffix: all)
+            let (verb, detail) = operation.words
+            var entry: JSON = [
+                "description": .string(
+                    "\(verb) \(resource.plural)" + (part.isEmpty ? "" : "/\(part)")),
+                "operationId": .string(
+                    "\(verb)\(group)\(resource.version.capitalizedFirst)\(detail)\(subject)"),
+                "tags": [.string(tag)], "x-kubernetes-action": .string(operation.action),
+                "x-kubernetes-group-version-kind": kind,
+            ]
+            describeRequest(of: operation, subresource: part, in: &entry)
+            entry["responses"] = responses(of: operation)
+            json[operation.method] = entry
         }
-        json.setParameters(pathParameters(hasName: hasName, isEverywhere: all))
+        let isConnection = operations.contains { $0.action == "connect" }
+        json.setParameters(
+            place.map { $0.json(dialect, isInPath: true) }
+                + (isConnection ? [] : [Parameter.pretty.json(dialect)]))
         return json
     }
 
-    private func item(of subresource: Subresource) -> JSON {
-        let kind: JSON = [
-            "group": .string(subresource.group ?? resource.group),
-            "kind": .string(subresource.kind),
-            "version": .string(subresource.version ?? resource.version),
-        ]
-        let type = OpenAPISection.subresourceTypes[subresource.kind]
-        let name = type?.definitionName ?? definition.definitionName
-        let isKnown = type != nil || subresource.kind == resource.kind
-        var json: JSON = [:]
-        for verb in subresource.verbs {
-            let method = ["create": "post", "update": "put"][verb] ?? verb
-            let operation: Operation = (
-                method, method == "get" && !isKnown ? "connect" : method, isKnown ? name : nil,
-                method == "get" ? nil : (method == "patch" ? "patch" : (isKnown ? name : nil))
-            )
-            json[method] = self.operation(operation, kind: kind, subresource: subresource.name)
-        }
-        json.setParameters(pathParameters(hasName: true, isEverywhere: false))
-        return json
-    }
-
-    private func operation(
-        _ operation: Operation, kind: JSON, suffix isEverywhere: Bool = false,
-        subresource: String = ""
-    ) -> JSON {
-        let words = ["post": "create", "put": "replace"][operation.action] ?? operation.action
-        let area = resource.isNamespaced && !isEverywhere ? "Namespaced" : ""
-        let tag = (resource.group.isEmpty ? "core" : resource.group.split(separator: ".")[0])
-        let tail = isEverywhere ? "ForAllNamespaces" : subresource.capitalizedFirst
-        var json: JSON = [
-            "description": .string(
-                "\(words) \(resource.plural)" + (subresource.isEmpty ? "" : "/\(subresource)")),
-            "operationId": .string(
-                "\(words)\(String(tag).capitalizedFirst)\(resource.version.capitalizedFirst)\(area)"
-                    + "\(resource.kind)\(tail)"),
-            "tags": [.string("\(tag)_\(resource.version)")],
-            "x-kubernetes-action": .string(operation.action),
-            "x-kubernetes-group-version-kind": kind,
-        ]
-        var parameters = queryParameters(of: operation.action)
-        switch dialect {
-        case .v2:
-            if let body = operation.body { parameters.append(bodyParameter(body)) }
-            json["consumes"] = .array(operation.body == "patch" ? patchTypes : ["*/*"])
-            json["produces"] = ["application/json", "application/yaml"]
-            json["schemes"] = ["https"]
-        case .v3:
-            if let body = operation.body { json["requestBody"] = requestBody(body) }
-        }
-        json.setParameters(parameters)
-        json["responses"] = responses(operation.type)
-        return json
+    /// The group as one word, as generated clients name their classes: `RbacAuthorization`.
+    private var groupName: String {
+        let suffix = ".k8s.io"
+        let group = resource.group
+        let own = group.dropLast(group.hasSuffix(suffix) ? suffix.count : 0)
+        let parts = own.split { $0 == "." || $0 == "-" }
+        return parts.isEmpty ? "Core" : parts.map { String($0).capitalizedFirst }.joined()
     }
 }
 
@@ -141,115 +187,59 @@ extension OpenAPIPaths {
             ? types + ["application/strategic-merge-patch+json"] : types
     }
 
-    private static let patchName = APIPackage.meta.definitionPrefix + "Patch"
-
     private func reference(_ name: String) -> JSON {
-        ["$ref": .string(dialect.referencePrefix + (name == "patch" ? Self.patchName : name))]
+        ["$ref": .string(dialect.referencePrefix + name)]
     }
 
-    private func bodyParameter(_ type: String) -> JSON {
-        ["in": "body", "name": "body", "required": true, "schema": reference(type)]
+    private func mediaTypes(answering operation: Operation) -> [String] {
+        if operation.action == "connect" { return ["*/*"] }
+        return operation.answer == nil ? ["text/plain"] : ["application/json", "application/yaml"]
     }
 
-    private func requestBody(_ type: String) -> JSON {
-        let contentTypes = type == "patch" ? patchTypes : ["*/*"]
-        var content = JSONObject()
-        for contentType in contentTypes {
-            content[contentType.string ?? ""] = ["schema": reference(type)]
-        }
-        return ["content": .object(content), "required": true]
-    }
-
-    private func responses(_ type: String?) -> JSON {
-        var ok: JSON = ["description": "OK"]
-        if let type {
-            switch dialect {
-            case .v2: ok["schema"] = reference(type)
-            case .v3: ok["content"] = ["application/json": ["schema": reference(type)]]
-            }
-        }
-        return ["200": ok, "401": ["description": "Unauthorized"]]
-    }
-
-    private func parameter(_ name: String, _ type: String, _ description: String) -> JSON {
-        var json: JSON = [
-            "name": .string(name), "in": "query", "description": .string(description),
-        ]
+    private func describeRequest(
+        of operation: Operation, subresource: String, in json: inout JSON
+    ) {
+        var parameters = Parameter.query(of: operation.action, subresource: subresource)
+            .map { $0.json(dialect) }
+        let contentTypes = operation.body == Self.patchName ? patchTypes : ["*/*"]
+        let schema = operation.body.map(reference)
         switch dialect {
         case .v2:
-            json["type"] = .string(type)
-            json["uniqueItems"] = true
-        case .v3: json["schema"] = ["type": .string(type), "uniqueItems": true]
-        }
-        return json
-    }
-
-    // Kubernetes' own words, by which test suites know the document.
-    private static let watch =
-        "Watch for changes to the described resources and return them as a stream of add, update, "
-        + "and remove notifications. Specify resourceVersion."
-
-    private static func selection(by what: String) -> String {
-        "A selector to restrict the list of returned objects by their \(what). Defaults to "
-            + "everything."
-    }
-
-    private func queryParameters(of action: String) -> [JSON] {
-        switch action {
-        case "list", "deletecollection":
-            return [
-                parameter("continue", "string", "Asks for the rest of a list."),
-                parameter("fieldSelector", "string", Self.selection(by: "fields")),
-                parameter("labelSelector", "string", Self.selection(by: "labels")),
-                parameter("limit", "integer", "The most objects that one answer may hold."),
-                parameter("resourceVersion", "string", "The version to read at."),
-                parameter("resourceVersionMatch", "string", "How the version is meant."),
-                parameter("sendInitialEvents", "boolean", "Whether a watch begins with a list."),
-                parameter("timeoutSeconds", "integer", "Seconds after which the request ends."),
-                parameter("watch", "boolean", Self.watch),
-            ]
-        case "post", "put", "patch":
-            var parameters = [
-                parameter("dryRun", "string", "All, to have the write tried and not done."),
-                parameter("fieldManager", "string", "Who sets the fields."),
-                parameter(
-                    "fieldValidation", "string",
-                    "What to do with unknown and duplicate fields: Ignore, Warn or Strict."),
-            ]
-            if action == "patch" {
-                parameters.append(
-                    parameter("force", "boolean", "Whether to take fields from other managers."))
+            if let schema {
+                var body: JSON = ["in": "body", "name": "body", "schema": schema]
+                if operation.needsBody { body["required"] = true }
+                parameters.append(body)
             }
-            return parameters
-        case "delete":
-            return [
-                parameter("dryRun", "string", "All, to have the deletion tried and not done."),
-                parameter("gracePeriodSeconds", "integer", "Seconds to end by itself."),
-                parameter("propagationPolicy", "string", "What becomes of dependents."),
-            ]
-        default:
-            return []
+            json["consumes"] = .array(contentTypes)
+            json["produces"] = .array(mediaTypes(answering: operation).map(JSON.string))
+            json["schemes"] = ["https"]
+        case .v3:
+            guard let schema else { break }
+            var content: JSON = [:]
+            for type in contentTypes { content[type.string ?? ""] = ["schema": schema] }
+            var body: JSON = ["content": content]
+            if operation.needsBody { body["required"] = true }
+            json["requestBody"] = body
         }
+        json.setParameters(parameters)
     }
 
-    private func pathParameters(hasName: Bool, isEverywhere: Bool) -> [JSON] {
-        var parameters: [JSON] = []
-        func append(_ name: String, _ description: String) {
-            var json: JSON = [
-                "name": .string(name), "in": "path", "required": true,
-                "description": .string(description),
-            ]
+    private func responses(of operation: Operation) -> JSON {
+        let schema = operation.answer.map(reference) ?? ["type": "string"]
+        var responses: JSON = [:]
+        for (code, phrase) in operation.codes {
+            var response: JSON = ["description": .string(phrase)]
             switch dialect {
-            case .v2:
-                json["type"] = "string"
-                json["uniqueItems"] = true
-            case .v3: json["schema"] = ["type": "string", "uniqueItems": true]
+            case .v2: response["schema"] = schema
+            case .v3:
+                var content: JSON = [:]
+                for type in mediaTypes(answering: operation) { content[type] = ["schema": schema] }
+                response["content"] = content
             }
-            parameters.append(json)
+            responses[code] = response
         }
-        if hasName { append("name", "Name of the object.") }
-        if resource.isNamespaced, !isEverywhere { append("namespace", "Namespace of the object.") }
-        return parameters
+        responses["401"] = ["description": "Unauthorized"]
+        return responses
     }
 }
 

@@ -107,6 +107,7 @@ final class OpenAPISection: Sendable {
     /// Types of subresources' documents that are no resource themselves.
     static let subresourceTypes: [String: ObjectSchema] = [
         "Scale": AutoscalingV1.scale, "Binding": CoreV1.binding, "Eviction": PolicyV1.eviction,
+        "TokenRequest": AnswerTypes.tokenRequest,
     ]
 
     private static func content(
@@ -132,8 +133,30 @@ final class OpenAPISection: Sendable {
             let all = OpenAPIPaths(dialect: dialect, definition: definition, listName: list).all()
             for (path, item) in all { paths[path] = item }
         }
-        schemas.add(patch)
+        addShared(to: &schemas, for: definitions)
         return (paths, schemas.members)
+    }
+
+    /// Adds the types that belong to no resource.
+    private static func addShared(
+        to schemas: inout OpenAPISchemas, for definitions: [ResourceDefinition]
+    ) {
+        func kind(_ type: ObjectSchema, group: String = "", version: String = "v1") -> Resource {
+            Resource(
+                group: group, version: version, plural: "", kind: type.name, isNamespaced: false)
+        }
+        schemas.add(patch)
+        schemas.add(AnswerTypes.status, kinds: [kind(AnswerTypes.status)])
+        // Clients write and read these two in the version of the resource that they deal with.
+        var known: Set = ["v1"]
+        let others = definitions.map(\.resource).filter { known.insert($0.apiVersion).inserted }
+        for type in [MetaV1.deleteOptions, AnswerTypes.watchEvent] {
+            let kinds = others.map { kind(type, group: $0.group, version: $0.version) }
+            schemas.add(type, kinds: [kind(type)] + kinds)
+        }
+        guard schemas.dialect == .v2 else { return }
+        for type in AnswerTypes.discovery { schemas.add(type, kinds: [kind(type)]) }
+        schemas.add(AnswerTypes.version)
     }
 
     /// The body of a patch.

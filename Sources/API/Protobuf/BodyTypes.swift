@@ -63,7 +63,7 @@ package enum BodyTypes {
         Field("target", CoreV1.objectReference, "The Node.", required: true)
     }
 
-    private static let tokenRequestSpec = ObjectSchema(
+    static let tokenRequestSpec = ObjectSchema(
         .authentication, "TokenRequestSpec", "What a token is good for."
     ) {
         Field("audiences", .strings, "Who may accept it.")

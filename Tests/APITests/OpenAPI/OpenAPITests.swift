@@ -110,6 +110,110 @@ import Testing
             patch["requestBody"]?["content"]?["application/strategic-merge-patch+json"] != nil)
     }
 
+    private static let swagger = try? JSON(parsing: documents.swagger())
+    private static let pods = "/api/v1/namespaces/{namespace}/pods"
+    private static let pod = pods + "/{name}"
+
+    /// Each row: path, method, and the operation's name, tag, action, codes and type of answer.
+    @Test(arguments: [
+        (pod, "get", "readCoreV1NamespacedPod core_v1 get 200,401 Pod"),
+        (pod, "patch", "patchCoreV1NamespacedPod core_v1 patch 200,201,401 Pod"),
+        (pod, "delete", "deleteCoreV1NamespacedPod core_v1 delete 200,202,401 Pod"),
+        ("/api/v1/nodes/{name}", "delete", "deleteCoreV1Node core_v1 delete 200,202,401 Status"),
+        (
+            pods, "delete",
+            "deleteCoreV1CollectionNamespacedPod core_v1 deletecollection 200,401 Status"
+        ),
+        ("/api/v1/pods", "get", "listCoreV1PodForAllNamespaces core_v1 list 200,401 PodList"),
+        (pod + "/log", "get", "readCoreV1NamespacedPodLog core_v1 get 200,401 string"),
+        (
+            pod + "/exec", "post",
+            "connectCoreV1PostNamespacedPodExec core_v1 connect 200,401 string"
+        ),
+        (
+            "/api/v1/nodes/{name}/proxy/{path}", "put",
+            "connectCoreV1PutNodeProxyWithPath core_v1 connect 200,401 string"
+        ),
+        (
+            "/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token", "post",
+            "createCoreV1NamespacedServiceAccountToken core_v1 post 200,201,202,401 TokenRequest"
+        ),
+        (
+            "/apis/rbac.authorization.k8s.io/v1/clusterroles/{name}", "put",
+            "replaceRbacAuthorizationV1ClusterRole rbacAuthorization_v1 put 200,201,401 ClusterRole"
+        ),
+    ])
+    func operationsAreThoseOfKubernetes(
+        _ path: String, _ method: String, _ expected: String
+    ) throws {
+        let operation = try #require(Self.swagger?["paths"]?[path]?[method])
+        let responses = try #require(operation["responses"]?.object)
+        let schema = try #require(responses["200"]?["schema"])
+        let type = try #require((schema["$ref"] ?? schema["type"])?.string)
+        let words: [String?] = [
+            operation["operationId"]?.string, operation["tags"]?[0]?.string,
+            operation["x-kubernetes-action"]?.string, responses.names.joined(separator: ","),
+            type.split(separator: ".").last.map { String($0) },
+        ]
+        #expect(words.compactMap { $0 }.joined(separator: " ") == expected)
+    }
+
+    @Test(arguments: [
+        (pod, "get", "name namespace pretty"),
+        (pod + "/exec", "get", "name namespace command container stderr stdin stdout tty"),
+        (pod + "/attach", "post", "name namespace container stderr stdin stdout tty"),
+        (pod + "/portforward", "get", "name namespace ports"),
+        (
+            pod + "/log", "get",
+            "name namespace pretty container follow insecureSkipTLSVerifyBackend limitBytes "
+                + "previous sinceSeconds tailLines timestamps"
+        ),
+        (
+            "/api/v1/pods", "get",
+            "pretty continue fieldSelector labelSelector limit resourceVersion "
+                + "resourceVersionMatch sendInitialEvents timeoutSeconds allowWatchBookmarks watch"
+        ),
+        (
+            pods, "delete",
+            "namespace pretty continue fieldSelector labelSelector limit resourceVersion "
+                + "resourceVersionMatch sendInitialEvents timeoutSeconds dryRun gracePeriodSeconds "
+                + "ignoreStoreReadErrorWithClusterBreakingPotential orphanDependents "
+                + "propagationPolicy body"
+        ),
+    ] as [(String, String, String)])
+    func operationsNameTheirParameters(
+        _ path: String, _ method: String, _ expected: String
+    ) throws {
+        let item = try #require(Self.swagger?["paths"]?[path])
+        let all = [item["parameters"], item[method]?["parameters"]].flatMap { $0?.array ?? [] }
+        #expect(all.compactMap { $0["name"]?.string }.joined(separator: " ") == expected)
+    }
+
+    @Test func noTwoOperationsHaveOneName() throws {
+        var names: [String] = []
+        for (_, item) in try #require(Self.swagger?["paths"]?.object) {
+            for (_, operation) in try #require(item.object) {
+                if let name = operation["operationId"]?.string { names.append(name) }
+            }
+        }
+        #expect(!names.isEmpty && Set(names).count == names.count)
+    }
+
+    @Test func typesOfNoResourceAreFoundByTheirKinds() throws {
+        let prefix = "io.k8s.apimachinery.pkg.apis.meta.v1."
+        let key = "x-kubernetes-group-version-kind"
+        for name in ["Status", "APIGroup", "APIGroupList", "APIResourceList", "APIVersions"] {
+            #expect(
+                Self.swagger?["definitions"]?[prefix + name]?[key]
+                    == [["group": "", "kind": .string(name), "version": "v1"]])
+        }
+        let schemas = try #require(try Self.v3("apis/apps/v1")["components"]?["schemas"])
+        for name in ["DeleteOptions", "WatchEvent"] {
+            let kinds = try #require(schemas[prefix + name]?[key]?.array)
+            #expect(kinds.compactMap { $0["group"]?.string } == ["", "apps"])
+        }
+    }
+
     @Test func reviewsAreDescribedWithTheirAnswers() throws {
         let document = try Self.v3("apis/authorization.k8s.io/v1")
         let paths = try #require(document["paths"]?.object)
