@@ -102,6 +102,14 @@ struct VerbsProxyTests {
         #expect(try answer(&harness, "\(Self.space)/\(path)") == expected)
     }
 
+    @Test(arguments: [.get, .head, .post, .put, .patch, .delete, .options] as [APIRequest.Method])
+    func `each method is passed on`(method: APIRequest.Method) throws {
+        var harness = try harness()
+        #expect(
+            try answer(&harness, "\(Self.space)/pods/p/proxy/a", method)
+                == "http://10.244.1.5:8080/a")
+    }
+
     private static let nobody = "503 no endpoints available for service \"t\""
 
     @Test("Behind a Service are the Pods of its namespace, and nobody else", arguments: [

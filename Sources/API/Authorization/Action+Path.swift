@@ -32,7 +32,7 @@ extension Action {
             case .put: "update"
             case .patch: "patch"
             case .delete: isAboutAll ? "deletecollection" : "delete"
-            case .other: ""
+            case .options, .other: ""
             }
         self.init(
             verb: verb, group: group, version: version, resource: parts.first ?? "",

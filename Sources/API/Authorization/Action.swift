@@ -95,7 +95,7 @@ struct Action: Sendable, Equatable {
         case .put: return "update"
         case .patch: return "patch"
         case .delete: return target.name == nil ? "deletecollection" : "delete"
-        case .other: return "unknown"
+        case .options, .other: return "unknown"
         }
     }
 

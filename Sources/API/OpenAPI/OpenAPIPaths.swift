@@ -116,7 +116,7 @@ struct OpenAPIPaths {
         case "log": return [Operation("get", answer: nil)]
         case "attach", "exec", "portforward": return connections(["get", "post"])
         case "proxy":
-            return connections(["get", "put", "post", "delete", "head", "patch"])
+            return connections(["get", "put", "post", "delete", "options", "head", "patch"])
         default:
             let type =
                 OpenAPISection.subresourceTypes[subresource.kind]?.definitionName

@@ -178,7 +178,7 @@ extension APICore {
             return Self.outcome(planned)
         case .delete:
             return Self.outcome(try deleteVerb(request, target, query, &evaluation))
-        case .head, .other:
+        case .head, .options, .other:
             throw StatusError.methodNotAllowed
         }
     }

@@ -10,6 +10,8 @@ package struct APIRequest: Sendable, Equatable {
         case put = "PUT"
         case patch = "PATCH"
         case delete = "DELETE"
+        /// Only proxies take it.
+        case options = "OPTIONS"
         /// Any other; it is answered 405.
         case other
     }

@@ -124,7 +124,7 @@ package struct RequestKinds: Sendable {
         case .patch:
             return request.contentType.hasPrefix("application/apply-patch") ? .apply : .patch
         case .delete: return .delete
-        case .other: return .other
+        case .options, .other: return .other
         }
     }
 

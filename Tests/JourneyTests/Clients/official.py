@@ -263,6 +263,8 @@ def proxies():
     expect(core.connect_get_namespaced_pod_proxy(name, SPACE) == "served\n")
     error = refused(404, core.connect_get_namespaced_pod_proxy_with_path, name, SPACE, "no")
     expect("404 Not Found" in error.body, error.body)
+    # The Pod's server knows no OPTIONS, and it is the one to say so.
+    refused(501, core.connect_options_namespaced_pod_proxy, name, SPACE)
     core.create_namespaced_service(SPACE, {
         "metadata": {"name": "served"},
         "spec": {"selector": {"app": "served"}, "ports": [

@@ -33,7 +33,8 @@ struct TLSRecordPackerTests {
 
     private struct Connection {
         let channel = EmbeddedChannel()
-        let (socket, tls) = (Meter(), Meter())
+        let socket = Meter()
+        let tls = Meter()
 
         init() throws {
             try channel.pipeline.syncOperations.addHandler(socket)
