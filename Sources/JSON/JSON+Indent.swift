@@ -2,7 +2,8 @@ extension JSON {
     /// Deeper lines stand no further in: a document of many deep ones would grow beyond measure.
     private static let indentedLevelsMax = 50
 
-    /// A document's text over several lines, as people read it: two spaces for each level.
+    /// A document's text over several lines, as people read it: two spaces for each level. One that
+    /// would be many times as long stays as it is.
     public static func indented(_ text: [UInt8]) -> [UInt8] {
         var output: [UInt8] = []
         output.reserveCapacity(text.count * 2)
@@ -14,7 +15,9 @@ extension JSON {
             let count = min(depth, indentedLevelsMax) * 2
             output.append(contentsOf: repeatElement(UInt8(ascii: " "), count: count))
         }
+        let countMax = 65_536 + 8 * text.count
         for byte in text {
+            guard output.count < countMax else { return text }
             if isString {
                 output.append(byte)
                 isString = isEscaped || byte != UInt8(ascii: "\"")

@@ -147,6 +147,16 @@ struct VerbsBadInputTests {
         return try harness.run(request)
     }
 
+    @Test(arguments: [(32_768, 422), (32_769, 400)])
+    func `a flood of empty containers is refused before each is judged`(
+        count: Int, code: Int
+    ) throws {
+        var harness = try VerbsHarness()
+        var pod = Sample.pod("p")
+        pod[path: ["spec", "containers"]] = .array(Array(repeating: [:], count: count))
+        try harness.expect(.post, "/api/v1/namespaces/default/pods", pod, code: code)
+    }
+
     @Test("A body that is no JSON is refused, whatever is wrong with it")
     func bytes() throws {
         var harness = try VerbsHarness()

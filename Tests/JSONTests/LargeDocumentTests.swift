@@ -31,7 +31,7 @@ import Testing
     @Test func `deep lines take little room`() {
         let text = Array(repeating: UInt8(ascii: "["), count: 500)
             + Array(repeating: UInt8(ascii: ","), count: 100_000)
-        #expect(JSON.indented(text).count < 110 * text.count)
+        #expect(JSON.indented(text).count <= 65_536 + 8 * text.count)
     }
 
     @Test func `many members may move deeper`() throws {

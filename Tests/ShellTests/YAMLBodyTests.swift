@@ -92,6 +92,8 @@ struct YAMLBodyTests {
         "aliases that would fill the memory are refused",
         arguments: [
             fortyDoublings,
+            // Far too much for so short a text.
+            "- &a0 x\n" + (1...15).map { "- &a\($0) [*a\($0 - 1), *a\($0 - 1)]\n" }.joined(),
             // A key of a mapping, which is compared with the others.
             fortyDoublings + "- {*a40 : 1}\n",
             // So deep that to free it would overflow the stack.

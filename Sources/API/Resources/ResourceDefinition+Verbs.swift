@@ -43,6 +43,10 @@ extension ResourceDefinition {
         }
     }
 
+    /// Each gets defaults and is judged, which costs a thousand times its three bytes `{},`. No
+    /// document with more fits into the Store unless they are shorter than 48 bytes on average.
+    private static let listedObjectsMax = 32_768
+
     /// As ``decode(_:duplicates:_:)``, for a document of which the type is known.
     ///
     /// - Parameter found: what strict decoding has found in the patch that made the document.
@@ -50,6 +54,10 @@ extension ResourceDefinition {
         _ document: JSON, found: [String] = [], duplicates: [String] = [],
         isFitting: Bool = false, keepsZeros: Bool = false, _ validation: FieldValidation
     ) throws(DecodingFault) -> (document: JSON, warnings: [String]) {
+        guard document.listedObjectCount <= Self.listedObjectsMax else {
+            let words = "its lists hold more than \(Self.listedObjectsMax) objects"
+            throw DecodingFault(words: words, wordsOfConversion: words)
+        }
         let report =
             isFitting && duplicates.isEmpty
             ? SchemaReport() : documentSchema.check(document, duplicates: duplicates)
@@ -261,5 +269,23 @@ extension ResourceDefinition {
     /// One row's cells, in the order of ``columns``.
     package func cells(_ document: JSON, now: WallTime) -> [JSON] {
         strategy.cells(document, now)
+    }
+}
+
+extension JSON {
+    /// How many elements of its lists are objects, at any depth.
+    fileprivate var listedObjectCount: Int {
+        var count = 0
+        switch self {
+        case .array(let elements):
+            for element in elements {
+                if case .object = element { count += 1 }
+                count += element.listedObjectCount
+            }
+        case .object(let members):
+            for (_, value) in members { count += value.listedObjectCount }
+        default: break
+        }
+        return count
     }
 }

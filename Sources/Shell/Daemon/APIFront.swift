@@ -6,6 +6,7 @@ import JSON
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
+import NIOPosix
 import Objects
 
 /// A client's request on its way to the daemon's loop, and where its answer goes.
@@ -32,12 +33,19 @@ final class APIFront: HTTPRequestReceiver {
     private let counter = NIOLockedValueBox(TicketCounter())
     private let gathered = NIOLockedValueBox<[ObjectIdentifier: [DaemonShell.Mail]]>([:])
     private let tokens = NIOLockedValueBox<[ServiceAccountTokens]>([])
+    private let heavyWork: HeavyWork<[UInt8]>
+
+    /// Bodies and answers from this size on take milliseconds, as does any YAML.
+    private static let heavyBytes = 64 * 1024
 
     /// - Parameter routes: answer the paths that are podmesh's own.
     init(shell: DaemonShell, routes: ClusterRoutes, auditor: Auditor?) {
         self.shell = shell
         self.routes = routes
         self.auditor = auditor
+        let threads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
+        threads.start()
+        heavyWork = HeavyWork(on: threads, bytesMax: 512 * 1024 * 1024)
     }
 
     /// The keys that bearer tokens are checked with, as the Store has told them: one of each
@@ -46,12 +54,40 @@ final class APIFront: HTTPRequestReceiver {
 
     func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
         if routes.take(request, exchange) { return }
+        let credential = credential(of: request)
+        let isHeavy =
+            request.body.count >= Self.heavyBytes
+            || !request.body.isEmpty && Self.isYAML(request.header("content-type") ?? "")
+        guard isHeavy else { return read(request, of: credential, exchange) }
+        offload(holding: request.body.count, for: credential, exchange) { [self] in
+            read(request, of: credential, exchange)
+        }
+    }
+
+    private func offload(
+        holding bytes: Int, for credential: Credential, _ exchange: HTTPExchange,
+        _ work: @escaping @Sendable () -> Void
+    ) {
+        let client: [UInt8] =
+            switch credential {
+            case .user(let user): Array(user.name.utf8)
+            case .token(let claims): claims
+            case .none, .bootstrapToken, .invalid: []
+            }
+        let count = bytes + HTTPLimits.streamBytes
+        guard !heavyWork.submit(holding: count, for: client, work) else { return }
+        exchange.refuse(
+            StatusError(
+                .tooManyRequests, "Too many requests, please try again later.",
+                retryAfterSeconds: 1))
+    }
+
+    private func read(_ request: HTTPRequest, of credential: Credential, _ exchange: HTTPExchange) {
         let method = APIRequest.Method(rawValue: request.head.method.rawValue) ?? .other
         let (path, query) = Self.split(request.head.uri)
         var contentType = request.header("content-type") ?? ""
         var body = request.body
         var repetitions: [String] = []
-        let credential = credential(of: request)
         // YAML takes long to read; strangers are refused whatever it says.
         if Self.isYAML(contentType), !body.isEmpty, Self.isProven(credential) {
             do {
@@ -114,7 +150,11 @@ final class APIFront: HTTPRequestReceiver {
         switch verdict {
         case .respond(let response):
             auditor?.write(input.audit?.completed(response, at: .now))
-            input.exchange.respond(response)
+            let exchange = input.exchange
+            guard response.body.count >= Self.heavyBytes else { return exchange.respond(response) }
+            offload(holding: response.body.count, for: input.request.credential, exchange) {
+                exchange.respond(encodingHere: response) {}
+            }
         case .write(let write):
             input.evaluated = write
             post(.request(input), from: loop)
@@ -247,26 +287,5 @@ final class APIFront: HTTPRequestReceiver {
         guard contentType != "application/json" else { return false }
         let type = contentType.split(separator: ";").first.map { $0.lowercased() } ?? ""
         return type.hasSuffix("yaml")
-    }
-}
-
-/// The user of a request that one machine passes on to another, in headers that are believed
-/// only from a machine's certificate.
-struct ForwardedUser {
-    static let nameHeader = "x-podmesh-user"
-    static let groupHeader = "x-podmesh-group"
-
-    let info: UserInfo
-
-    init?(_ headers: HTTPHeaders) {
-        guard let name = headers.first(name: Self.nameHeader) else { return nil }
-        info = UserInfo(name: name, groups: headers[Self.groupHeader])
-    }
-
-    static func write(_ user: UserInfo, to headers: inout HTTPHeaders) {
-        headers.remove(name: nameHeader)
-        headers.remove(name: groupHeader)
-        headers.add(name: nameHeader, value: user.name)
-        for group in user.groups { headers.add(name: groupHeader, value: group) }
     }
 }

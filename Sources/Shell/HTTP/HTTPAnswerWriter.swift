@@ -8,7 +8,7 @@ protocol HTTPAnswerWriter: AnyObject {
     var isStream: Bool { get }
 
     /// Sends a complete answer.
-    func answer(_ answer: HTTPAnswer)
+    func answer(_ answer: HTTPAnswer, promise: EventLoopPromise<Void>?)
     /// Begins an answer in pieces; in chunks, where nothing tells its length.
     func begin(_ head: HTTPAnswerHead, isChunked: Bool)
     func write(_ piece: StreamPiece, promise: EventLoopPromise<Void>?)

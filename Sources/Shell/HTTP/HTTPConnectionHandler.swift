@@ -67,13 +67,25 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler
         takeRequests()
     }
 
-    /// Takes requests as long as each is answered at once.
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        takeRequests()
+        context.fireChannelWritabilityChanged()
+    }
+
+    /// Takes requests as long as each is answered at once, and the client reads the answers.
     private func takeRequests() {
-        guard !isTakingRequests else { return }
+        guard !isTakingRequests, let context else { return }
         isTakingRequests = true
-        while state == .reading, let part = waiting.popFirst() { take(part) }
+        while state == .reading, context.channel.isWritable, let part = waiting.popFirst() {
+            take(part)
+        }
         isTakingRequests = false
+        guard waiting.isEmpty else { return }
         if state == .reading, let fault { refuse(fault) }
+        if isReadHeld {
+            isReadHeld = false
+            context.read()
+        }
     }
 
     private func take(_ part: HTTPServerRequestPart) {
@@ -96,12 +108,12 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler
     /// Nobody knows where the next request would begin.
     private func refuse(_ fault: HTTPParserError) {
         isLast = true
-        answer(.refusing(code: fault == .headerOverflow ? 431 : 400))
+        answer(.refusing(code: fault == .headerOverflow ? 431 : 400), promise: nil)
     }
 
     func read(context: ChannelHandlerContext) {
         // What a client sends before it has its answer waits in the socket.
-        if state != .reading, !waiting.isEmpty { isReadHeld = true } else { context.read() }
+        if waiting.isEmpty { context.read() } else { isReadHeld = true }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -142,12 +154,12 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler
 extension HTTPConnectionHandler: HTTPAnswerWriter {
     var isStream: Bool { false }
 
-    func answer(_ answer: HTTPAnswer) {
+    func answer(_ answer: HTTPAnswer, promise: EventLoopPromise<Void>?) {
         var output = ByteBuffer()
         output.reserveCapacity(Self.headBytesExpected + answer.body.count)
         output.write(answer.head, ending: isLast ? Self.lastEnding : Self.ending)
         output.writeBytes(answer.body)
-        finish(with: output)
+        finish(with: output, promise: promise)
     }
 
     private static let headBytesExpected = 512
@@ -184,26 +196,25 @@ extension HTTPConnectionHandler: HTTPAnswerWriter {
     }
 
     /// The answer ends with these bytes.
-    private func finish(with bytes: ByteBuffer) {
-        guard let context, state != .over else { return }
+    private func finish(with bytes: ByteBuffer, promise: EventLoopPromise<Void>? = nil) {
+        guard let context, state != .over else {
+            promise?.fail(ChannelError.ioOnClosedChannel)
+            return
+        }
         isChunked = false
         collector.exchangeDidEnd()
         collector.expectRequest()
         guard !isLast else {
             state = .over
             let channel = context.channel
-            let written = context.eventLoop.makePromise(of: Void.self)
+            let written = promise ?? context.eventLoop.makePromise(of: Void.self)
             written.futureResult.whenComplete { _ in channel.close(promise: nil) }
             send(bytes, promise: written)
             return
         }
-        send(bytes)
+        send(bytes, promise: promise)
         state = .reading
         takeRequests()
-        if isReadHeld, state == .reading || waiting.isEmpty {
-            isReadHeld = false
-            context.read()
-        }
     }
 
     func becomeByteStream(_ configure: (any Channel) throws -> Void) {

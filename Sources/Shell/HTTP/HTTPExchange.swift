@@ -12,7 +12,10 @@ package final class HTTPExchange: Sendable {
     let channel: any Channel
     /// Names the request in the audit log and in the header `Audit-Id`.
     let auditID: String
-    private let limits: HTTPLimits
+    /// The same as the channel, or that of which it is a stream.
+    private let connection: any Channel
+    private let pipeline: HTTPPipeline
+    private var limits: HTTPLimits { pipeline.limits }
     /// A stream of HTTP/2 carries this exchange only, and never anything but HTTP.
     let isStream: Bool
     /// Answers to HEAD tell the length of a body that they do not have (RFC 9110 §9.3.2).
@@ -51,12 +54,14 @@ package final class HTTPExchange: Sendable {
     typealias Observer = @Sendable (_ code: Int, _ isOver: Bool) -> Void
 
     init(
-        channel: any Channel, limits: HTTPLimits, isStream: Bool, isHead: Bool,
-        acceptsGzip: Bool, auditID: String, writer: NIOLoopBoundBox<any HTTPAnswerWriter>
+        channel: any Channel, of connection: any Channel, _ pipeline: HTTPPipeline, isStream: Bool,
+        isHead: Bool, acceptsGzip: Bool, auditID: String,
+        writer: NIOLoopBoundBox<any HTTPAnswerWriter>
     ) {
         self.auditID = auditID
         self.channel = channel
-        self.limits = limits
+        self.connection = connection
+        self.pipeline = pipeline
         self.isStream = isStream
         self.isHead = isHead
         self.acceptsGzip = acceptsGzip
@@ -131,7 +136,22 @@ package final class HTTPExchange: Sendable {
     /// On the connection's event loop.
     func send(_ answer: HTTPAnswer) {
         reportEnd()
-        writer.value.answer(answer)
+        // Of HTTP/1.1, no request is taken while answers wait.
+        let mayPileUp = isStream || answer.body.count > Self.uncountedBytes
+        let count = answer.body.count + HTTPLimits.streamBytes
+        writer.value.answer(answer, promise: mayPileUp ? claimRoom(count) : nil)
+    }
+
+    private static let uncountedBytes = 32 * 1024
+
+    /// Holds room among the unread answers until the promise is kept or broken.
+    private func claimRoom(_ count: Int) -> EventLoopPromise<Void> {
+        let claim = pipeline.answers.claim(count, on: connection)
+        let promise = channel.eventLoop.makePromise(of: Void.self)
+        promise.futureResult.whenComplete { [answers = pipeline.answers] _ in
+            answers.release(claim)
+        }
+        return promise
     }
 
     /// Gives an answer the form that the client wants, which takes long for a long one.
@@ -183,12 +203,12 @@ package final class HTTPExchange: Sendable {
     func send(_ piece: StreamPiece) {
         // What waits in a channel that takes more is bounded by the channel's own mark, so nobody
         // need be told when it is out; that costs several times as much as the writing.
-        if channel.isWritable {
+        if channel.isWritable, piece.count <= Self.uncountedBytes {
             writer.value.write(piece, promise: nil)
             release(piece.count)
             return
         }
-        let promise = channel.eventLoop.makePromise(of: Void.self)
+        let promise = claimRoom(piece.count)
         promise.futureResult.whenComplete { [self] _ in release(piece.count) }
         writer.value.write(piece, promise: promise)
     }
@@ -268,20 +288,10 @@ package final class HTTPExchange: Sendable {
         respond(code: answer.head.code, headers: answer.head.fields, body: answer.body)
     }
 
-    /// Refuses a body, in the words of Kubernetes.
-    func refuse(_ fault: IncomingBody.Fault) {
-        let error =
-            switch fault {
-            case .tooLarge:
-                StatusError(
-                    .requestEntityTooLarge,
-                    "Request entity too large: limit is \(limits.bodyBytes)")
-            case .noRoom:
-                StatusError(
-                    .tooManyRequests, "Too many requests, please try again later.",
-                    retryAfterSeconds: 1)
-            }
-        refuse(error)
+    func refuseBody() {
+        refuse(
+            StatusError(
+                .requestEntityTooLarge, "Request entity too large: limit is \(limits.bodyBytes)"))
     }
 
     /// What every answer carries stands for what its author may have put there.

@@ -8,33 +8,33 @@ import NIOHTTP1
 ///
 /// Confined to its channel's event loop.
 final class HTTPRequestCollector {
-    let limits: HTTPLimits
+    private let pipeline: HTTPPipeline
     private let channel: any Channel
-    private let receiver: any HTTPRequestReceiver
     private let connection: HTTPConnection
     private var head: HTTPRequestHead?
     private var body: IncomingBody
+    /// The room of the request that is coming in.
+    private var claim: MemoryBudget.Claim?
     /// The request that is being answered.
     private(set) var exchange: HTTPExchange?
     /// When the client has said nothing for too long; nil while it waits for an answer.
     private var deadline: NIODeadline?
     private var timeout: Scheduled<Void>?
 
-    init(
-        channel: any Channel, receiver: any HTTPRequestReceiver, limits: HTTPLimits,
-        connection: HTTPConnection, budget: BodyBudget
-    ) {
-        body = IncomingBody(limits, budget)
+    init(_ pipeline: HTTPPipeline, on channel: any Channel, of connection: HTTPConnection) {
+        body = IncomingBody(pipeline.limits)
+        self.pipeline = pipeline
         self.channel = channel
-        self.receiver = receiver
-        self.limits = limits
         self.connection = connection
     }
+
+    var limits: HTTPLimits { pipeline.limits }
 
     /// True when the client sends its body on a word of ours alone (RFC 9110 §10.1.1).
     func begin(_ head: HTTPRequestHead) -> Bool {
         self.head = head
-        body.discard()
+        let count = HTTPLimits.streamBytes + head.uri.utf8.count + Self.size(of: head.headers)
+        claim = pipeline.requests.claim(count, on: connection.channel)
         return head.headers.contains(name: "expect")
             && head.headers[canonicalForm: "expect"].contains("100-continue")
             && !isTooLarge(head)
@@ -43,6 +43,8 @@ final class HTTPRequestCollector {
     /// The client learns what was wrong with its body when it has sent all, if that ever ends.
     func append(_ bytes: ByteBuffer) {
         if !body.append(bytes) { channel.close(promise: nil) }
+        guard let claim, !body.isTooLarge else { return }
+        pipeline.requests.enlarge(claim, by: bytes.readableBytes)
     }
 
     /// The request is complete; its answer goes to the writer.
@@ -50,8 +52,9 @@ final class HTTPRequestCollector {
         guard let head else { return }
         self.head = nil
         deadline = nil
+        let (isRefused, bytes) = (body.isTooLarge, takeBody())
         let exchange = HTTPExchange(
-            channel: channel, limits: limits, isStream: writer.isStream,
+            channel: channel, of: connection.channel, pipeline, isStream: writer.isStream,
             isHead: head.method == .HEAD, acceptsGzip: Self.acceptsGzip(head.headers),
             auditID: Self.auditID(head.headers),
             writer: NIOLoopBoundBox(writer, eventLoop: channel.eventLoop))
@@ -60,13 +63,18 @@ final class HTTPRequestCollector {
             exchange.refuseHead()
             return
         }
-        if let fault = body.fault {
-            exchange.refuse(fault)
+        guard !isRefused else {
+            exchange.refuseBody()
             return
         }
-        let request = HTTPRequest(
-            head: head, body: body.take(), connection: connection.identity)
-        receiver.receive(request, exchange)
+        let request = HTTPRequest(head: head, body: bytes, connection: connection.identity)
+        pipeline.receiver.receive(request, exchange)
+    }
+
+    @discardableResult
+    private func takeBody() -> [UInt8] {
+        if let claim = claim.take() { pipeline.requests.release(claim) }
+        return body.take()
     }
 
     /// The answer is complete.
@@ -77,7 +85,7 @@ final class HTTPRequestCollector {
         timeout?.cancel()
         timeout = nil
         deadline = nil
-        body.discard()
+        takeBody()
     }
 
     func connectionDidClose() {
@@ -128,7 +136,10 @@ final class HTTPRequestCollector {
     }
 
     private func isTooLarge(_ head: HTTPRequestHead) -> Bool {
-        head.headers.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
-            > limits.headerBytes
+        Self.size(of: head.headers) > limits.headerBytes
+    }
+
+    private static func size(of headers: HTTPHeaders) -> Int {
+        headers.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
     }
 }

@@ -45,8 +45,9 @@ package enum ConnectionIdentity: Sendable, Equatable {
 package struct HTTPLimits: Sendable {
     /// Kubernetes' own limit of a request body.
     package var bodyBytes = 3 * 1024 * 1024
-    /// What bodies that are coming in may hold, all connections together.
-    package var bodiesBytes = 512 * 1024 * 1024
+    /// What unfinished requests may hold, and what unread answers may, all connections together.
+    package var requestsBytes = 512 * 1024 * 1024
+    package var answersBytes = 512 * 1024 * 1024
     /// A client that sends so much of a body that is refused is not listened to any longer.
     package var refusedBytes = 32 * 1024 * 1024
     package var headerBytes = 64 * 1024
@@ -81,6 +82,9 @@ package struct HTTPLimits: Sendable {
     package var goodbyeTimeout = TimeAmount.seconds(2)
 
     package init() {}
+
+    /// About what a stream of HTTP/2 holds besides the bytes of its request or answer.
+    static let streamBytes = 8 * 1024
 }
 
 /// Accepts connections and turns their bytes into requests; it decides nothing.

@@ -49,13 +49,13 @@ final class HTTPStreamHandler: ChannelInboundHandler {
 extension HTTPStreamHandler: HTTPAnswerWriter {
     var isStream: Bool { true }
 
-    func answer(_ answer: HTTPAnswer) {
+    func answer(_ answer: HTTPAnswer, promise: EventLoopPromise<Void>?) {
         write(answer.head)
         if !answer.body.isEmpty {
             context?.write(
                 wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: answer.body)))), promise: nil)
         }
-        end()
+        end(promise: promise)
     }
 
     func begin(_ head: HTTPAnswerHead, isChunked: Bool) {
@@ -78,9 +78,15 @@ extension HTTPStreamHandler: HTTPAnswerWriter {
         context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(piece.body))), promise: promise)
     }
 
-    func end() {
+    func end() { end(promise: nil) }
+
+    private func end(promise: EventLoopPromise<Void>?) {
         collector.exchangeDidEnd()
-        context?.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+        guard let context else {
+            promise?.fail(ChannelError.ioOnClosedChannel)
+            return
+        }
+        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: promise)
     }
 
     func becomeByteStream(_ configure: (any Channel) throws -> Void) {

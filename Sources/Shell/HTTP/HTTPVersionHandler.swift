@@ -51,15 +51,17 @@ final class HTTPVersionHandler: ChannelInboundHandler, RemovableChannelHandler {
 
 /// The handlers of a connection: those of HTTP/1.1, or those of HTTP/2, under which each stream
 /// carries one request.
-struct HTTPPipeline: Sendable {
+final class HTTPPipeline: Sendable {
     let receiver: any HTTPRequestReceiver
     let limits: HTTPLimits
-    let budget: BodyBudget
+    let requests: MemoryBudget
+    let answers: MemoryBudget
 
     init(receiver: any HTTPRequestReceiver, limits: HTTPLimits) {
         self.receiver = receiver
         self.limits = limits
-        budget = BodyBudget(limit: limits.bodiesBytes)
+        requests = MemoryBudget(limit: limits.requestsBytes)
+        answers = MemoryBudget(limit: limits.answersBytes)
     }
 
     static let version2 = "h2"
@@ -67,15 +69,8 @@ struct HTTPPipeline: Sendable {
     static let versions = [version2, "http/1.1"]
 
     func addVersion1(to channel: any Channel, _ connection: HTTPConnection) throws {
-        try HTTPConnectionHandler.add(to: channel, collector(on: channel, of: connection))
-    }
-
-    private func collector(
-        on channel: any Channel, of connection: HTTPConnection
-    ) -> HTTPRequestCollector {
-        HTTPRequestCollector(
-            channel: channel, receiver: receiver, limits: limits, connection: connection,
-            budget: budget)
+        try HTTPConnectionHandler.add(
+            to: channel, HTTPRequestCollector(self, on: channel, of: connection))
     }
 
     /// Upgrades need a connection of their own, so they stay with HTTP/1.1.
@@ -92,12 +87,12 @@ struct HTTPPipeline: Sendable {
         _ = try pipeline.configureHTTP2Pipeline(
             mode: .server, connectionConfiguration: limits.version2Connection,
             streamConfiguration: limits.version2Stream, streamDelegate: manager.http2StreamDelegate
-        ) { stream in
+        ) { [self] stream in
             stream.eventLoop.makeCompletedFuture {
                 let pipeline = stream.pipeline.syncOperations
                 try pipeline.addHandler(HTTP2FramePayloadToHTTP1ServerCodec())
                 try pipeline.addHandler(
-                    HTTPStreamHandler(collector(on: stream, of: shared.value)))
+                    HTTPStreamHandler(HTTPRequestCollector(self, on: stream, of: shared.value)))
             }
         }
         try pipeline.addHandler(manager)

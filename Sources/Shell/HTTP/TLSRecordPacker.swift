@@ -29,6 +29,15 @@ package final class TLSRecordPacker: ChannelOutboundHandler {
         try channel.pipeline.syncOperations.addHandlers(gate, tls, TLSRecordPacker(gate))
     }
 
+    /// Ends a connection at once. TLS would wait for its goodbye to be read, and with it all that
+    /// the client has not read before.
+    static func abort(_ connection: any Channel) {
+        connection.eventLoop.execute {
+            let gate = try? connection.pipeline.syncOperations.context(handlerType: FlushGate.self)
+            if let gate { gate.close(promise: nil) } else { connection.close(promise: nil) }
+        }
+    }
+
     package func write(
         context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?
     ) {
@@ -77,8 +86,18 @@ package final class TLSRecordPacker: ChannelOutboundHandler {
 /// Stands before the handler of TLS and lets the records of one flush leave in one system call.
 private final class FlushGate: ChannelOutboundHandler {
     typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
 
     var isShut = false
+
+    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        var record = unwrapOutboundIn(data)
+        // A short record that waits for a slow reader would hold the room of a full one.
+        if record.readableBytes < TLSRecordPacker.recordBytesMax / 2 {
+            record = record.withUnsafeReadableBytes { ByteBuffer(bytes: $0) }
+        }
+        context.write(wrapOutboundOut(record), promise: promise)
+    }
 
     func flush(context: ChannelHandlerContext) {
         if !isShut { context.flush() }

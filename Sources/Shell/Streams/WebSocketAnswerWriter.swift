@@ -37,7 +37,9 @@ final class WebSocketAnswerWriter: HTTPAnswerWriter {
 
     var isStream: Bool { connection.isStream }
 
-    func answer(_ answer: HTTPAnswer) { connection.answer(answer) }
+    func answer(_ answer: HTTPAnswer, promise: EventLoopPromise<Void>?) {
+        connection.answer(answer, promise: promise)
+    }
 
     func becomeByteStream(_ configure: (any Channel) throws -> Void) {
         connection.becomeByteStream(configure)

@@ -21,13 +21,16 @@ package enum YAMLBody {
     }
 
     /// Aliases may repeat a part of the text; what weighs more than this is an attack.
-    private static let weightMax = 1_000_000
+    private static func weightMax(of text: String) -> Int {
+        min(1_000_000, 10_000 + 20 * text.utf8.count)
+    }
+
     private static let depthMax = 512
 
     /// What was read of a document so far.
     private struct Reading {
-        /// Its nodes, and one more for every eight bytes of text.
-        var weight = 0
+        /// What it may still weigh: a node weighs one, and one more for every eight bytes of text.
+        var weightLeft: Int
         /// What aliases stand for.
         var anchors: [String: Node] = [:]
     }
@@ -73,7 +76,7 @@ package enum YAMLBody {
         }
         // Nodes know their anchors only as long as the parser lives.
         defer { withExtendedLifetime(parser) {} }
-        var reading = Reading()
+        var reading = Reading(weightLeft: weightMax(of: text))
         return try node.map { (node) throws(Malformed) in
             try convert(node, depth: 0, &reading)
         } ?? .null
@@ -82,9 +85,9 @@ package enum YAMLBody {
     private static func convert(
         _ node: Node, depth: Int, _ reading: inout Reading
     ) throws(Malformed) -> JSON {
-        reading.weight += 1
-        if case .scalar(let scalar) = node { reading.weight += scalar.string.utf8.count / 8 }
-        guard depth < depthMax, reading.weight < weightMax else {
+        reading.weightLeft -= 1
+        if case .scalar(let scalar) = node { reading.weightLeft -= scalar.string.utf8.count / 8 }
+        guard depth < depthMax, reading.weightLeft > 0 else {
             throw malformed("document too large")
         }
         let json: JSON
@@ -179,6 +182,7 @@ private struct RepeatableText {
 
     /// The text is read once more for every name that is marked, so a long one has fewer of them.
     private static let bytesReadMax = 4_000_000
+    private static let markedMax = 32
 
     init(_ yaml: String) { self.yaml = yaml }
 
@@ -186,7 +190,7 @@ private struct RepeatableText {
     /// another reason, or when the name is not written as it is read.
     mutating func markName(refusedIn cause: YamlError?) -> Bool {
         guard case .duplicatedKeysInMapping(let names, let context)? = cause,
-            let name = names.first, name != "<<",
+            let name = names.first, name != "<<", marked.count < Self.markedMax,
             yaml.utf8.count * (marked.count + 1) <= Self.bytesReadMax,
             let letter = Unicode.Scalar(0xE000 + UInt32(marked.count)),
             let place = place(of: name, at: context.mark)

@@ -1,4 +1,5 @@
 import NIOCore
+import NIOPosix
 import Shell
 import Testing
 
@@ -152,6 +153,72 @@ struct HTTPLimitsTests {
             try await other.wait { parts, isClosed in isClosed || !parts.isEmpty }
             isServed = Self.text(other).hasPrefix("HTTP/1.1 200")
         }
+    }
+
+    /// Sends requests on a connection whose client reads nothing more, and returns when the server
+    /// has done what it does at once.
+    private static func stall(
+        _ server: TestServer, after requests: String
+    ) async throws -> (channel: any Channel, answer: Collector<ByteBuffer>) {
+        let (channel, answer) = try await open(server)
+        send("GET /hello HTTP/1.1\r\nhost: a\r\n\r\n", on: channel)
+        try await answer.wait { parts, _ in !parts.isEmpty }
+        try await channel.setOption(ChannelOptions.autoRead, value: false).get()
+        let before = server.receiver.requests
+        send(requests, on: channel)
+        while server.receiver.requests == before { await Task.yield() }
+        for loop in NIOSingletons.posixEventLoopGroup.makeIterator() {
+            try await loop.submit {}.get()
+        }
+        return (channel, answer)
+    }
+
+    /// How many long answers the client gets whole when it reads again.
+    private static func resume(
+        _ client: (channel: any Channel, answer: Collector<ByteBuffer>)
+    ) async throws -> Int {
+        try await client.channel.setOption(ChannelOptions.autoRead, value: true).get()
+        try await client.answer.waitForClose()
+        return client.answer.parts.reduce(0) { $0 + $1.readableBytes }
+            / TestServer.Receiver.longBytes
+    }
+
+    private static let long = "GET /long HTTP/1.1\r\nhost: a\r\n\r\n"
+    private static let lastLong = "GET /long HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n"
+
+    @Test("requests wait while their client does not read the answers before them")
+    func pipelining() async throws {
+        let server = try await TestServer()
+        let client = try await Self.stall(server, after: Self.long + Self.lastLong)
+        #expect(server.receiver.requests == 2)
+        #expect(try await Self.resume(client) == 2)
+    }
+
+    @Test("of clients that do not end their requests the first are cut, and a new one is served")
+    func unfinishedRequests() async throws {
+        let server = try await TestServer { $0.requestsBytes = 64 * 1024 }
+        var answers: [Collector<ByteBuffer>] = []
+        for _ in 0..<9 {
+            let (channel, answer) = try await Self.open(server)
+            let head = "POST /count HTTP/1.1\r\nhost: a\r\nexpect: 100-continue\r\n"
+            Self.send(head + "content-length: 1\r\n\r\n", on: channel)
+            try await answer.wait { parts, _ in !parts.isEmpty }
+            answers.append(answer)
+            if answers.count == 9 { Self.send("x", on: channel) }
+        }
+        try await answers[0].waitForClose()
+        try await answers[8].wait { parts, _ in parts.count > 1 }
+        #expect(Self.text(answers[8]).contains("200 OK"))
+    }
+
+    @Test("of clients that do not read their answers the first are cut")
+    func unreadAnswers() async throws {
+        let server = try await TestServer { $0.answersBytes = 8 }
+        var clients: [(channel: any Channel, answer: Collector<ByteBuffer>)] = []
+        for _ in 0..<9 { clients.append(try await Self.stall(server, after: Self.lastLong)) }
+        var counts: [Int] = []
+        for client in clients { counts.append(try await Self.resume(client)) }
+        #expect(counts == [0, 0, 0, 1, 1, 1, 1, 1, 1])
     }
 
     @Test("a watch may begin with more than may wait for a slow reader")

@@ -10,7 +10,8 @@ import Shell
 /// An API server on a port of this machine whose answers are simple.
 ///
 /// `/hello` is answered with `hello` and `/count` with the number of bytes of the body; `/stream`
-/// gets a first piece and stays open. `/silence` gets no answer, and what is below `/api` its path.
+/// gets a first piece and stays open. `/silence` gets no answer, `/long` a very long one, and what
+/// is below `/api` its path.
 final class TestServer: Sendable {
     let port: Int
     /// Who signs the server's certificate, in PEM.
@@ -20,6 +21,9 @@ final class TestServer: Sendable {
     private let channel: any Channel
 
     final class Receiver: HTTPRequestReceiver {
+        /// More than the kernel keeps for a connection.
+        static let longBytes = 24_000_000
+
         private let state = NIOLockedValueBox(State())
 
         private struct State {
@@ -50,6 +54,9 @@ final class TestServer: Sendable {
                 exchange.write(Array("first".utf8))
             case "/silence":
                 exchange.onClose { [state] in state.withLockedValue { $0.abandoned = exchange } }
+            case "/long":
+                exchange.respond(
+                    code: 200, headers: [], body: [UInt8](repeating: 65, count: Self.longBytes))
             case "/count":
                 exchange.respond(
                     code: 200, headers: [], body: Array(String(request.body.count).utf8))
