@@ -78,7 +78,7 @@ package struct APIBench: Sendable {
         of sizes: Int..., hasPeer: Bool = false, _ body: ([BenchCluster]) throws -> Void
     ) async throws {
         let folder = try Cleanup.temporaryFolder("api", in: directory)
-        defer { try? FileManager.default.removeItem(atPath: folder) }
+        defer { try? FileTree.remove(folder) }
         let network = try BenchNetwork(count: sizes.reduce(2, +), prefix: "podmesh-bench")
         defer { network.remove() }
         var all: [any RaftServers] = []

@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
+import Shell
 import Synchronization
 
 /// What must be undone when a bench ends, however it ends: child processes, network namespaces,
@@ -49,7 +50,7 @@ package enum Cleanup {
         } catch {
             throw BenchError("the folder \(path) cannot be made: \(error)")
         }
-        add(.folder(path)) { try? FileManager.default.removeItem(atPath: path) }
+        add(.folder(path)) { try? FileTree.remove(path) }
         return path
     }
 

@@ -33,7 +33,7 @@ final class StoreServer {
             program, ["snapshot", "save", "\(folder)/empty", "--config", config])
         process.stop()
         let opener = try KeyEnvelope.Opener(dataDirectory: data)
-        try FileManager.default.removeItem(atPath: data)
+        try FileTree.remove(data)
         try SnapshotArchive(opening: "\(folder)/empty", with: opener).write(
             to: "\(folder)/full", changing: documents.makeStore)
         _ = try ChildProcess.run(

@@ -47,7 +47,7 @@ join_cluster() {
 
 # What an attempt to become a member left that was cut short.
 forget_membership() {
-    rm -rf "$state/machines/$1/disk/var/lib/podmesh"
+    remove_tree "$state/machines/$1/disk/var/lib/podmesh"
     mkdir "$state/machines/$1/disk/var/lib/podmesh"
 }
 

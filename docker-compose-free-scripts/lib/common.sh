@@ -25,6 +25,18 @@ help_if_asked() {
 
 needs_root() { [ "$(id -u)" = 0 ] || fail "needs root: machines are namespaces"; }
 
+# remove_tree PATH…: rm -rf, but fails when something is mounted there. rm's --one-file-system
+# would still enter a bind mount of the same file system.
+remove_tree() {
+    for doomed in "$@"; do
+        [ -e "$doomed" ] || continue
+        mounted=$(findmnt --list --noheadings --output TARGET |
+            TREE="$(realpath "$doomed")/" awk 'index($0 "/", ENVIRON["TREE"]) == 1')
+        [ -z "$mounted" ] || fail "cannot remove $doomed: unmount $mounted first"
+        rm -rf "$doomed"
+    done
+}
+
 # The address that the configuration of a machine gives it.
 address_of() {
     [ -r "$configs/$1.yaml" ] || fail "no such machine: $1 ($configs/$1.yaml is missing)"

@@ -5,7 +5,7 @@
 # Debian's busybox with the libraries it loads: its static build crashes where it looks up names.
 make_busybox() {
     tree=$images/tree
-    rm -rf "$tree"
+    remove_tree "$tree"
     mkdir -p "$tree/bin" "$tree/etc" "$tree/home" "$tree/root" "$tree/tmp" "$tree/var/www"
     chmod 1777 "$tree/tmp"
     cp "$(command -v busybox)" "$tree/bin/busybox"
@@ -21,22 +21,22 @@ make_busybox() {
     printf 'root:x:0:\nstaff:x:50:nobody\nnogroup:x:65534:\n' >"$tree/etc/group"
     printf 'passwd: files\ngroup: files\nhosts: files dns\n' >"$tree/etc/nsswitch.conf"
     pack_image docker.io/library/busybox:latest "$tree" '"Env": ["PATH=/bin"], "Cmd": ["sh"]'
-    rm -rf "$tree"
+    remove_tree "$tree"
 }
 
 make_pause() {
     tree=$images/tree
-    rm -rf "$tree"
+    remove_tree "$tree"
     mkdir -p "$tree"
     cc -static -O2 -s -o "$tree/pause" "$scripts/images/pause.c"
     pack_image podmesh.local/pause:1 "$tree" '"Entrypoint": ["/pause"]'
-    rm -rf "$tree"
+    remove_tree "$tree"
 }
 
 # make_containerd_folder: a containerd of its own for a moment imports the archives; its folder
 # is then copied for each machine, which is quicker than importing anew.
 make_containerd_folder() {
-    rm -rf "$images/containerd" "$images/new"
+    remove_tree "$images/containerd" "$images/new"
     mkdir -p "$images/new"
     unshare --mount --pid --fork --mount-proc --kill-child --net sh -eu -c '
         mount -t tmpfs tmpfs /run
@@ -54,7 +54,7 @@ make_containerd_folder() {
         wait $! || true
     ' sh "$scripts" "$images"
     mv "$images/new/containerd" "$images/containerd"
-    rm -rf "$images/new"
+    remove_tree "$images/new"
 }
 
 # make_images: whatever of it is not there yet.

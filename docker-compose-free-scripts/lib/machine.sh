@@ -5,7 +5,7 @@ make_disk() {
     disk=$state/machines/$1/disk
     [ -d "$disk" ] && return 0
     new=$disk.new
-    rm -rf "$new"
+    remove_tree "$new"
     mkdir -p "$new/var/lib/podmesh" "$new/var/log"
     cp --archive "$images/containerd" "$new/var/lib/containerd"
     # The machine's own /etc; programs, users and certificates are the host's.

@@ -47,7 +47,7 @@ prepare() {
     *) room="Base|${target%Tests}" ;;
     esac
     mkdir -p "$copy"
-    rm -rf "$copy/Sources" "$copy/Tests"
+    remove_tree "$copy/Sources" "$copy/Tests"
     cp -R -p "$root/Sources" "$root/Tests" "$copy"
     manifest >"$copy/Package.swift"
     (cd "$copy" && swift build --build-tests) >"$log" 2>&1 && (cd "$copy" && passes) ||

@@ -13,7 +13,7 @@ descriptor() { printf '{"mediaType": "%s", "digest": "sha256:%s", "size": %s' "$
 # is the inside of the image's "config" object.
 pack_image() {
     layout=$images/layout
-    rm -rf "$layout"
+    remove_tree "$layout"
     mkdir -p "$layout/blobs/sha256"
     tar --create --file "$layout/layer" --directory "$2" --sort name --owner 0 --group 0 \
         --numeric-owner --mtime @0 .
@@ -33,5 +33,5 @@ pack_image() {
     name=${1##*/}
     tar --create --file "$layout.tar" --directory "$layout" blobs index.json oci-layout
     mv "$layout.tar" "$images/${name%:*}.tar"
-    rm -rf "$layout"
+    remove_tree "$layout"
 }

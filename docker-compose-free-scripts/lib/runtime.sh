@@ -8,7 +8,7 @@ make_newer_runtime() {
     [ -d "$runtime" ] && return 0
     say "fetching containerd 2"
     new=$runtime.new
-    rm -rf "$new"
+    remove_tree "$new"
     mkdir -p "$new/apt/lists/partial" "$new/apt/parts"
     echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]' \
         'http://deb.debian.org/debian forky main' >"$new/apt/sources.list"
@@ -16,7 +16,7 @@ make_newer_runtime() {
     (cd "$new/apt" &&
         newer_apt download containerd crun libc6 libblake3-0 libjson-c5 docker-registry)
     for package in "$new"/apt/*.deb; do dpkg-deb --extract "$package" "$new"; done
-    rm -rf "$new/apt"
+    remove_tree "$new/apt"
     # crun needs a newer C library, which it finds where mount_runtime shows the folder.
     libraries=/run/podmesh/runtime/usr/lib/$(gcc -print-multiarch)
     loader=$(basename "$(patchelf --print-interpreter "$new/usr/bin/crun")")

@@ -1,7 +1,7 @@
 import Glibc
 
 /// Walks and removes trees of files without following symbolic links.
-enum FileTree {
+package enum FileTree {
     /// Sorted, without `.` and `..`; empty when there is no such folder.
     static func entries(of path: String) throws -> [String] {
         guard let names = Folder.names(in: path) else {
@@ -24,12 +24,13 @@ enum FileTree {
         return found
     }
 
-    /// Removes a file or a folder with all below it; succeeds when there is none.
-    static func remove(_ path: String) throws {
+    /// Removes a file or a folder with all below it; succeeds when there is none. Fails at a mount
+    /// point without entering it.
+    package static func remove(_ path: String) throws {
         var hasLifted = false
         repeat {
             hasLifted = false
-            try remove(path, on: nil, below: path, &hasLifted)
+            try remove(path, below: path, &hasLifted)
         } while hasLifted
     }
 
@@ -37,18 +38,16 @@ enum FileTree {
     /// reaches; those go on from the top, in another round.
     private static let pathBytesMax = 2_048
 
-    /// - Parameter device: of the folder above. What is mounted below is somebody's data.
-    private static func remove(
-        _ path: String, on device: dev_t?, below top: String, _ hasLifted: inout Bool
-    ) throws {
+    private static func remove(_ path: String, below top: String, _ hasLifted: inout Bool) throws {
         if unlink(path) == 0 || errno == ENOENT { return }
         guard errno == EISDIR || errno == EPERM else { throw SystemError("remove \(path)") }
-        var folder = stat()
-        guard lstat(path, &folder) == 0 else { throw SystemError("look at \(path)") }
-        guard device == nil || device == folder.st_dev else {
-            throw SystemError("remove \(path)", errno: EBUSY)
-        }
+        // rmdir(2) fails with EBUSY on a mount point before it checks for entries. Unlike device
+        // numbers and the mount table, that holds for bind mounts and for any spelling of the path.
+        if rmdir(path) == 0 || errno == ENOENT { return }
+        guard errno == ENOTEMPTY || errno == EEXIST else { throw SystemError("remove \(path)") }
         guard path.utf8.count - top.utf8.count < pathBytesMax else {
+            var folder = stat()
+            guard lstat(path, &folder) == 0 else { throw SystemError("look at \(path)") }
             guard rename(path, "\(top)/..\(folder.st_ino)") == 0 else {
                 throw SystemError("lift \(path)")
             }
@@ -56,7 +55,7 @@ enum FileTree {
             return
         }
         for name in try entries(of: path) {
-            try remove("\(path)/\(name)", on: folder.st_dev, below: top, &hasLifted)
+            try remove("\(path)/\(name)", below: top, &hasLifted)
         }
         guard rmdir(path) == 0 || errno == ENOENT || hasLifted else {
             throw SystemError("remove \(path)")

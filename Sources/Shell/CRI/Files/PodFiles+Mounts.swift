@@ -20,6 +20,7 @@ extension PodFiles {
 
     /// In the order they were mounted.
     static func mountPoints(below path: String) throws -> [String] {
+        guard let path = try resolved(path) else { return [] }
         let table = try SystemFile.bytes(of: "/proc/self/mountinfo")
         return table.split(separator: UInt8(ascii: "\n")).compactMap { line in
             let fields = line.split(separator: UInt8(ascii: " "), maxSplits: 5)
@@ -27,6 +28,19 @@ extension PodFiles {
             let point = unescaped(fields[4])
             return point == path || point.hasPrefix(path + "/") ? point : nil
         }
+    }
+
+    /// The path as the mount table spells it; nil when its parent does not exist. The last
+    /// component is not resolved: it may be the mount of an NFS server that is down.
+    private static func resolved(_ path: String) throws -> String? {
+        guard let name = path.split(separator: "/").last else { return path }
+        guard let real = realpath(parent(of: String(path[..<name.endIndex])), nil) else {
+            if errno == ENOENT { return nil }
+            throw SystemError("resolve \(path)")
+        }
+        defer { free(real) }
+        let directory = String(cString: real)
+        return directory == "/" ? "/\(name)" : "\(directory)/\(name)"
     }
 
     /// Mount tables write blanks and backslashes as three octal digits.
