@@ -10,11 +10,17 @@ address: 192.0.2.11
 dataDirectory: /var/lib/podmesh
 # error, warning, info or debug.
 logLevel: info
+# The daemon's nice value, so that it gets CPU on a busy node; 0 leaves it as it was started.
+niceness: -10
+# fast, or patient for slow boards and Wi-Fi. patient changes these defaults: probe interval 1000, probe
+# timeout 500, suspicion 5000, heartbeat 250, election timeout 2500, lease 20000, margin 3000.
+# Equal on all machines.
+failureDetection: fast
 
 api:
     # HTTPS port of the Kubernetes API.
     port: 6443
-    # An address that moves to whichever machine leads the log, so that clients need to know only
+    # An address that moves to another machine when its holder fails, so that clients need to know only
     # one. Equal on all machines and free in their network segment; none by default.
     # virtualAddress: 192.0.2.10
 
@@ -24,6 +30,9 @@ mesh:
     # How often another machine is probed, and how long a probe waits before it takes a detour.
     probeIntervalMilliseconds: 200
     probeTimeoutMilliseconds: 100
+    # How long a node that missed a probe is suspected before it is declared failed. False verdicts
+    # stretch it up to eight times, for some minutes.
+    suspicionMilliseconds: 600
 
 raft:
     # TCP port between machines: the replicated log, and logs and sessions of Pods.
@@ -98,13 +107,14 @@ kubelet:
     staticPodPeriodSeconds: 20
 
 control:
-    # How long Pods without a toleration of their own stay bound to a machine that failed.
-    defaultTolerationSeconds: 0
+    # How long Pods without a toleration of their own stay bound to a machine that failed. By default
+    # 300 s, and replicas are replaced at once. When it is set, nothing is replaced before its eviction.
+    # defaultTolerationSeconds: 60
     # Of the Pods that have ended, the oldest beyond this number are deleted; 0 keeps all. It is
     # Kubernetes' terminated-pod-gc-threshold.
     terminatedPods: 12500
 
-# Equal on all machines. A machine without contact to the cluster runs Pods of StatefulSets for so long,
+# Equal on all machines. A machine without contact to the cluster runs movable StatefulSet Pods for so long,
 # and may take so long to end them; then the leader lets others run in their place. The lease is at
 # least eight election timeouts, and longer by default where those are long.
 fencing:

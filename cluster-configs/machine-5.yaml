@@ -5,7 +5,7 @@ name: machine-5
 address: 172.30.77.15
 
 api:
-    # Moves to the machine that leads, so one kubeconfig serves whatever machine dies.
+    # Moves when its holder fails, so one kubeconfig serves whatever machine dies.
     virtualAddress: 172.30.77.10
 
 kubelet:

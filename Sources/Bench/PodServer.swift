@@ -60,6 +60,7 @@ struct PodServer: Sendable {
         name: \(machine.name.text)
         address: \(machine.address)
         dataDirectory: \(folder)/data
+        niceness: 0
         logLevel: error
         raft:
             voters: 1

@@ -96,6 +96,7 @@ struct PodmeshServers: RaftServers {
             name: machine-\(number)
             address: \(BenchNetwork.address(number))
             dataDirectory: \(own)/data
+            niceness: 0
             logLevel: error
             raft:
                 voters: \(voters)

@@ -88,6 +88,7 @@ final class StoreServer {
         name: bench-machine
         address: 127.0.0.1
         dataDirectory: \(folder)/data
+        niceness: 0
         logLevel: error
         api:
             port: 16443

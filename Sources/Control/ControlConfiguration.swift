@@ -16,22 +16,22 @@ package struct ControlConfiguration: Sendable {
     /// The certificate of the cluster's authority; goes into every namespace's `kube-root-ca.crt`.
     package var authorityPEM: String
     /// How long a Pod that says nothing about it stays on a Node that is not ready or unreachable.
-    /// Kubernetes' admission makes it 300 s.
-    package var defaultTolerationSeconds: Int64
-    /// How long the Pods of a machine stay bound to it after its daemon said goodbye. They run on,
-    /// so a daemon that is replaced by a newer one disturbs none of them.
-    package var returnDelay = Span.seconds(30)
+    /// When the operator sets it, it counts like a Pod's own toleration: nothing is replaced early.
+    package var defaultTolerationSeconds: Int64?
+    /// How long a replica stays on such a Node although its replacement is Ready.
+    package var replacedEvictionDelay = Span.seconds(30)
     /// From when Pods that must not run twice are replaced.
     package var fencing = Fencing()
     /// In which CronJobs may name their schedules.
     package var zones: TimeZones
 
-    /// How many keys are reconciled in one step; more wait for the next, which is due at once.
-    package var reconcilesPerStepMax = 1_024
+    /// How many reconciliations and writes are begun in the steps of one instant; more wait for a
+    /// wake-up, which is due at once. In between the daemon responds to probes and heartbeats.
+    package var workPerTurnMax = 256
     /// How many writes may be under way; reconciling pauses at this number.
     package var writesInFlightMax = 2_048
     /// How many creates or deletes one reconciliation of one object may ask for.
-    package var burstMax = 500
+    package var burstMax = 128
     /// How many distinct Events are remembered so that repetitions are counted, not created anew.
     package var rememberedEventsMax = 4_096
     /// The span in which a repeated Event is passed over, unless it tells of something done.
@@ -54,7 +54,7 @@ package struct ControlConfiguration: Sendable {
 
     package init(
         clusterCIDR: IPv4Network, serviceCIDR: IPv4Network, authorityPEM: String,
-        apiPort: Int = 6443, nodePrefix: Int = 24, defaultTolerationSeconds: Int64 = 0,
+        apiPort: Int = 6443, nodePrefix: Int = 24, defaultTolerationSeconds: Int64? = nil,
         zones: TimeZones = .utc
     ) {
         self.clusterCIDR = clusterCIDR

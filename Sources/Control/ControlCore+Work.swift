@@ -17,10 +17,11 @@ extension ControlCore {
 
     /// Reconciles dirty keys until none is left or a bound is reached.
     mutating func work(_ now: Instant, _ out: inout Outbox<ControlEffect>) {
-        var budget = configuration.reconcilesPerStepMax
+        var left = budget.flatMap { $0.at == now ? $0.left : nil } ?? configuration.workPerTurnMax
+        defer { budget = (left, now) }
         isOverBudget = false
         while flights.count < configuration.writesInFlightMax {
-            guard budget > 0 else {
+            guard left > 0 else {
                 isOverBudget = !queue.isEmpty
                 if isOverBudget { out.append(.mark("control.step-bound-reached")) }
                 return
@@ -35,8 +36,9 @@ extension ControlCore {
             if let pause = deadlines[item], pause > now, refusals[item] != nil {
                 continue
             }
-            budget -= 1
+            let writes = flights.count
             reconcile(item, now, &out)
+            left -= 1 + flights.count - writes
         }
         out.append(.mark("control.writes-bound-reached"))
     }
@@ -146,6 +148,7 @@ extension ControllerName {
         case .volumes: VolumeController.self
         case .storageProtection: StorageProtectionController.self
         case .scheduler: Scheduler.self
+        case .mobility: MobilityController.self
         case .endpoints: EndpointsController.self
         case .endpointMirrors: EndpointMirrorController.self
         case .disruption: DisruptionController.self

@@ -10,12 +10,12 @@ import Objects
 /// is not looked at again, so a burst of changes never makes replicas twice (the part of
 /// Kubernetes' ControllerExpectations). What is asked for counts at once: a Pod whose deletion was
 /// issued is no replica, a Pod whose binding was issued fills its Node. So one step answers a
-/// machine's failure with the taint, the evictions and the replacements together.
+/// machine's failure with the taint and the replacements together.
 package struct ControlCore: Sendable {
     private let anchor = Anchor()
     private(set) var configuration: ControlConfiguration
     var random: Random
-    package internal(set) var state = ClusterState()
+    package internal(set) var state: ClusterState
     package internal(set) var isLeading = false
     /// Everything that the Store holds is known.
     var isSynced = false
@@ -31,8 +31,6 @@ package struct ControlCore: Sendable {
     var blocked: Set<WorkItem> = []
     /// Items to look at again later, and refused ones in their pause.
     var deadlines = DeadlineQueue<WorkItem>()
-    /// Machines whose daemons said goodbye, until they count as lost.
-    private var departures = DeadlineQueue<String>()
     var refusals: [WorkItem: Refusals] = [:]
     var events = EventMemory()
     var eventNames = EventNames()
@@ -43,6 +41,8 @@ package struct ControlCore: Sendable {
     /// When the reports that wait are looked at again: several together share one write of the log.
     private var reportsDue = Instant.zero
     var isOverBudget = false
+    /// What is left of ``ControlConfiguration/workPerTurnMax``, and the instant that it is for.
+    var budget: (left: Int, at: Instant)?
     /// The newest version of an object that a change has told.
     private(set) var seenRevision: UInt64 = 0
     /// When to send `.wake`. Kept, because the daemon asks after every step of any of its parts.
@@ -67,6 +67,7 @@ package struct ControlCore: Sendable {
     package init(configuration: ControlConfiguration, random: Random) {
         self.configuration = configuration
         self.random = random
+        state = ClusterState(isTolerationConfigured: configuration.defaultTolerationSeconds != nil)
         reports = Self.reports(configuration)
     }
 
@@ -96,14 +97,14 @@ package struct ControlCore: Sendable {
         case .stopped: onStopped()
         case .wallTime(let time): wall = time
         case .changed(let changes): onChanged(changes)
-        case .peerStatus(let name, let status): onPeerStatus(name.text, status, now)
+        case .peerStatus(let name, let status, let since): onPeerStatus(name.text, status, since)
         case .contact(let name, let instant): onContact(name.text, instant)
         case .authorities(let certificates): onAuthorities(certificates)
         case .finished(let ticket, let result): onFinished(ticket, result, now, &out)
         case .measured(let usage): onMeasured(usage)
         case .signed(let ticket, let answer): onSigned(ticket, answer)
         case .probed(let ticket, let refusal): onProbed(ticket, refusal, now)
-        case .wake: break
+        case .wake: budget = nil
         }
         defer {
             state.forgetFreshDocuments()
@@ -111,7 +112,6 @@ package struct ControlCore: Sendable {
         }
         guard isSynced else { return }
         expireFlights(now, &out)
-        while let name = departures.popDue(at: now) { onPeerStatus(name, .failed, now) }
         while let item = deadlines.popDue(at: now) { enqueue(item) }
         takeReports(now)
         work(now, &out)
@@ -122,8 +122,7 @@ package struct ControlCore: Sendable {
         if isOverBudget { return .zero }
         let flight = flightOrder.first.flatMap { flights[$0]?.deadline }
         let report = reports.deadline.map { max($0, reportsDue) }
-        return [deadlines.deadline, flight, report, departures.deadline].lazy
-            .compactMap { $0 }.min()
+        return [deadlines.deadline, flight, report].lazy.compactMap { $0 }.min()
     }
 
     private mutating func takeReports(_ now: Instant) {
@@ -214,15 +213,9 @@ package struct ControlCore: Sendable {
     }
 
     private mutating func onPeerStatus(
-        _ name: String, _ status: ControlInput.PeerStatus, _ now: Instant
+        _ name: String, _ status: ControlInput.PeerStatus, _ since: Instant
     ) {
-        guard state.setMachine(name, status) else { return }
-        if status == .left {
-            departures.schedule(name, at: now + configuration.returnDelay)
-        } else {
-            departures.cancel(name)
-        }
-        guard isSynced else { return }
+        guard state.setMachine(name, status, since: since), isSynced else { return }
         enqueue(WorkItem(.nodeLifecycle, .node(name)))
         enqueue(WorkItem(.bootstrap, ClusterState.wholeCluster))
         if status == .alive { enqueue(WorkItem(.nodeLeases, NodeLeaseController.lease(name))) }

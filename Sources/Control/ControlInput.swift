@@ -16,8 +16,8 @@ package enum ControlInput: Sendable {
     case wallTime(WallTime)
     /// Objects after a commit, in the order of their revisions; nil means deleted.
     case changed([(ObjectKey, StoredObject?)])
-    /// What the mesh says of a machine. Told for every machine, whether leading or not.
-    case peerStatus(MachineName, PeerStatus)
+    /// Whether a node is alive, and since when by this machine's clock.
+    case peerStatus(MachineName, PeerStatus, since: Instant)
     /// A machine that is lost was in contact with the cluster until then at most, by this machine's
     /// clock (``Fencing``). Told again by each leader; until then its fenced Pods stand.
     case contact(MachineName, Instant)

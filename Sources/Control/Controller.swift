@@ -24,6 +24,7 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case scheduler
     case endpoints
     case endpointMirrors
+    case mobility
     case disruption
     case autoscaler
     case serviceAccount

@@ -97,6 +97,9 @@ package struct DaemonLimits: Sendable, Equatable {
     /// A machine that has a Node and that the mesh has not mentioned so long after this
     /// machine began to lead counts as failed.
     package var unheardAfter = Span.seconds(5)
+    /// How long after its goodbye a daemon counts as failed. Its Pods run on, so a daemon that is
+    /// replaced by a newer one disturbs none of them.
+    package var returnDelay = Span.seconds(30)
     /// How often a leader looks for machines that do not answer it.
     package var silencePeriod = Span.milliseconds(500)
     /// How long after the first Service the others may take to be heard of.

@@ -32,9 +32,9 @@ extension DaemonCore {
     }
 
     mutating func onRoleChanged(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        isAddressStale = true
         let isLeader = raft.role == .leader
         guard isLeader != (leadsFrom != nil) else { return }
-        out.append(.holdVirtualAddress(isLeader))
         if isLeader {
             // The last entry is the empty one of this term: with it applied, everything that
             // earlier leaders committed is, too (Raft §8).
@@ -52,18 +52,13 @@ extension DaemonCore {
         isControlling = true
         // Nobody knows more than a leader that has applied the first entry of its own.
         api.hasBeenCurrent = true
-        unheardDeadline = now + configuration.limits.unheardAfter
         publisher = AssignmentPublisher()
-        silenceDeadline = now + configuration.limits.silencePeriod
         stepControl(.wallTime(wallTime), at: now)
         if let keyring = identities.keyring {
             stepControl(.authorities(keyring.trustedPEM), at: now)
         }
         stepControl(.started, at: now)
-        for member in gossip.sortedMembers {
-            guard let status = Self.peerStatus(member.status) else { continue }
-            tellControl(of: member.name, status, at: now)
-        }
+        perform(liveness.beginLeading(at: now), at: now)
         controlLoad = ControlLoad()
         loadControl(at: now)
         membership.lookAgain(at: now)
@@ -107,9 +102,7 @@ extension DaemonCore {
         isControlling = false
         controlLoad = nil
         customResources = [:]
-        unheardDeadline = nil
-        silenceDeadline = nil
-        lostMachines = []
+        liveness.stopLeading(at: now)
         pending.removeControl()
         stepControl(.stopped, at: now)
     }

@@ -12,6 +12,8 @@ extension DaemonCore {
         kubelet.probeCounts
     }
 
+    package var podCgroups: [String: String] { kubelet.podCgroups }
+
     package var terminations: TerminationCounts { kubelet.terminations }
 
     package var ownPods: [JSON] { boundPods.map(\.1) }

@@ -1,6 +1,6 @@
 import Base
-import Control
 import Gossip
+import Kubelet
 import Raft
 import Services
 
@@ -16,6 +16,8 @@ extension DaemonCore {
             out.append(.sendState(to: name, address: address, payload: payload))
         case .memberForgotten(let name):
             raftAddresses[name] = nil
+            liveness.forget(name)
+            _ = proxy.setSilent(false, node: name)
             out.append(.memberForgotten(name))
         case .nameConflict(let record): out.append(.nameConflict(record))
         case .memberChanged(let member, let previous):
@@ -32,7 +34,9 @@ extension DaemonCore {
         case .malformed(let name, let error):
             out.append(.mark("malformed datagram of \(name): \(error)"))
         case .left: out.append(.left)
-        case .mark(let mark): out.append(.mark(mark.rawValue))
+        case .mark(let mark):
+            if mark == .stallAbsorbed { stepKubelet(.daemonStalled, at: now) }
+            out.append(.mark(mark.rawValue))
         }
     }
 
@@ -44,21 +48,17 @@ extension DaemonCore {
         guard member.name != configuration.name else { return }
         out.append(.memberChanged(member))
         expelIfRemoved(member, at: now)
+        isAddressStale = true
+        perform(liveness.onGossip(member, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
         guard member.status != previous else { return }
         membership.lookAgain(at: now)
-        if isControlling, let status = Self.peerStatus(member.status) {
-            tellControl(of: member.name, status, at: now)
-        }
-    }
-
-    /// What the controllers are told; a mere suspicion is not news.
-    static func peerStatus(_ status: GossipMember.Status) -> ControlInput.PeerStatus? {
-        switch status {
-        case .alive: .alive
-        case .suspect: nil
-        case .failed: .failed
-        case .left: .left
+        let isSilent = member.status == .suspect || member.status == .failed
+        if proxy.setSilent(isSilent, node: member.name) { isProxyStale = true }
+        if previous == .failed, gossip.suspicionFactor(of: member.name, at: now) > 1,
+            raft.membership.isVoter(member.name)
+        {
+            stepRaft(.falseVerdict, at: now)
         }
     }
 

@@ -41,11 +41,10 @@ package struct DaemonCore: Sendable {
     var isControlling = false
     /// How far the controllers have been told what the Store holds; nil when they know all.
     var controlLoad: ControlLoad?
-    /// When this leader takes machines for failed that the mesh never mentioned.
-    var unheardDeadline: Instant?
-    var lostMachines: [LostMachine] = []
-    /// When this leader looks for machines that do not answer it, or have not for long.
-    var silenceDeadline: Instant?
+    var liveness: NodeLiveness
+    var virtualAddress = VirtualAddress()
+    /// Something changed that the virtual address depends on.
+    var isAddressStale = false
     var publisher = AssignmentPublisher()
     var wallTime = WallTime(seconds: 0)
     var tickets = TicketCounter()
@@ -115,7 +114,8 @@ package struct DaemonCore: Sendable {
             name: configuration.name,
             address: PeerAddress(ip: configuration.address, port: configuration.meshPort),
             incarnation: UInt64(max(0, wallTime.seconds)), certificate: configuration.certificate,
-            tags: MeshTags(api: configuration.apiPort, raft: configuration.raftPort).tags)
+            tags: MeshTags(configuration).tags)
+        liveness = NodeLiveness(configuration, at: now)
         membership = MembershipPolicy(
             replacementDelay: configuration.limits.voterReplacementDelay)
         gossip = GossipCore(
@@ -247,8 +247,8 @@ package struct DaemonCore: Sendable {
         consider(scans.seats.deadline)
         consider(watches.deadline)
         consider(membership.deadline)
-        consider(unheardDeadline)
-        consider(silenceDeadline)
+        consider(liveness.deadline)
+        consider(virtualAddress.deadline)
         consider(upkeep.deadline)
         if !areServicesKnown { consider(servicesKnownFrom) }
         if isControlling { consider(control.deadline) }
@@ -298,8 +298,9 @@ package struct DaemonCore: Sendable {
         var turns = 0
         while true {
             // The controllers say whether a machine may come back, so they must be up to date.
-            if news.isEmpty { readmitMachines(at: now) }
+            if news.isEmpty { readmitNodes(at: now) }
             settleLog(at: now, into: &out)
+            if isAddressStale { reviewVirtualAddress(at: now, into: &out) }
             guard
                 !gossipEffects.isEmpty || !raftEffects.isEmpty || !controlEffects.isEmpty
                     || !kubeletEffects.isEmpty || !news.isEmpty || areReadsDue
@@ -363,8 +364,8 @@ package struct DaemonCore: Sendable {
         wakeFairness(at: now, into: &out)
         wakeScans(at: now, into: &out)
         wakeWatches(at: now, into: &out)
-        mournUnheard(at: now)
-        wakeSilence(at: now)
+        wakeLiveness(at: now)
+        if let deadline = virtualAddress.deadline, deadline <= now { isAddressStale = true }
         wakeMembership(at: now)
         wakeUpkeep(at: now, into: &out)
         wakeServices(at: now)
@@ -386,7 +387,17 @@ package struct DaemonCore: Sendable {
     }
 
     private mutating func onLeave(at now: Instant) {
+        guard !isLeaving else { return }
         isLeaving = true
+        isAddressStale = true
+        // A leader of version 0.13 would not wait for the longer leases of a restarting node.
+        guard raft.membership.members.allSatisfy({ isUpgraded($0) }) else {
+            return sayGoodbye(at: now)
+        }
+        stepKubelet(.stopping, at: now)
+    }
+
+    mutating func sayGoodbye(at now: Instant) {
         stepRaft(.transferLeadership(to: nil), at: now)
         stepGossip(.leave, at: now)
     }

@@ -85,6 +85,8 @@ package enum DaemonEffect: Sendable {
     /// From now on end the processes of exactly these Pods when their instant has come, by a
     /// process that outlives the daemon. Effects that follow may start what is to be guarded.
     case guardPods([GuardedPod])
+    /// Log that the Pod was stopped because its lease ended.
+    case podFenced(ObjectKey)
     /// The kubelet asks for a service account token of this Pod.
     case issuePodToken(Ticket, TokenIssue)
     /// The Pods of this machine have this range: write the CNI configuration.

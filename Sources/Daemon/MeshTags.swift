@@ -1,14 +1,25 @@
+import Base
+import Control
+import Objects
+
 /// The facts that a machine tells of itself in the mesh.
 struct MeshTags {
     var api: UInt16
     var raft: UInt16
+    /// Its fencing lease and margin together; nil from version 0.13.
+    var fencingTime: Span?
+    /// See ``VirtualAddress/term``.
+    var addressTerm: UInt64?
 
     private static let apiKey = "api"
     private static let raftKey = "raft"
+    private static let fencingKey = "lease"
+    private static let addressKey = "vip"
 
-    init(api: UInt16, raft: UInt16) {
-        self.api = api
-        self.raft = raft
+    init(_ configuration: DaemonConfiguration) {
+        api = configuration.apiPort
+        raft = configuration.raftPort
+        fencingTime = configuration.control.fencing.lease + configuration.control.fencing.killMargin
     }
 
     /// Nil when a peer tells no usable ports.
@@ -16,8 +27,16 @@ struct MeshTags {
         guard let api = tags[Self.apiKey].flatMap({ UInt16($0) }),
             let raft = tags[Self.raftKey].flatMap({ UInt16($0) })
         else { return nil }
-        self.init(api: api, raft: raft)
+        self.api = api
+        self.raft = raft
+        fencingTime = tags[Self.fencingKey].flatMap { Int64($0) }.map(Span.milliseconds)
+        addressTerm = tags[Self.addressKey].flatMap { UInt64($0) }
     }
 
-    var tags: [String: String] { [Self.apiKey: String(api), Self.raftKey: String(raft)] }
+    var tags: [String: String] {
+        var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
+        tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
+        tags[Self.addressKey] = addressTerm.map { String($0) }
+        return tags
+    }
 }

@@ -37,6 +37,9 @@ package struct GossipConfiguration: Hashable, Sendable {
     package var indirectProbes = 3
     /// Shortest suspicion of a mesh of up to `suspicionGrowsFrom` machines.
     package var suspicionMin = Span.milliseconds(600)
+    /// A member that returns within this time of its verdict, without a restart, was not dead. Each
+    /// such false verdict doubles its suspicions for a while (``TimeoutBackOff``).
+    package var falseVerdictWindow = Span.seconds(30)
     /// Beyond this many machines the shortest suspicion grows with the logarithm of their number,
     /// as a refutation takes longer to reach all.
     package var suspicionGrowsFrom = 100

@@ -12,6 +12,8 @@ package struct GossipContact: Hashable, Sendable {
     package var health: Int?
     /// When the peer was last told that it is suspect or failed.
     var toldAt: Instant?
+    /// Raised when the peer was declared failed and turned out to be running.
+    var backOff = TimeoutBackOff()
 
     package init() {}
 

@@ -89,6 +89,13 @@ extension GossipCore {
         }
         guard alive.incarnation > entry.member.incarnation else { return }
         let previous = entry.member
+        if alive.session != previous.session {
+            contacts[alive.name]?.backOff = TimeoutBackOff()
+        } else if previous.status == .failed,
+            now - entry.changedAt < configuration.falseVerdictWindow
+        {
+            contacts[alive.name]?.backOff.noteFalsePositive(at: now)
+        }
         entry.member = alive
         if previous.status != .alive { entry.changedAt = now }
         members.update(entry)

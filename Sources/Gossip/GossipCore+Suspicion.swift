@@ -1,4 +1,4 @@
-import Base
+package import Base
 
 /// Why and for how long a member is suspect (Lifeguard IV-B).
 struct Suspicion: Hashable, Sendable {
@@ -28,10 +28,16 @@ extension GossipCore {
     /// Members, this machine included, that are alive or suspect.
     package var liveCount: Int { members.liveCount + 1 }
 
-    func makeSuspicion(accuser: MachineName, at now: Instant) -> Suspicion {
+    /// How many times longer than usual the member is suspected before it is declared failed.
+    package func suspicionFactor(of name: MachineName, at now: Instant) -> Int64 {
+        1 << Int64(contacts[name]?.backOff.level(at: now) ?? 0)
+    }
+
+    func makeSuspicion(of name: MachineName, accuser: MachineName, at now: Instant) -> Suspicion {
         let growth = Double(liveCount) / Double(max(1, configuration.suspicionGrowsFrom))
         let scale = 1 + Logarithm.decimal(growth)
-        let shortest = configuration.suspicionMin.scaled(by: scale)
+        let shortest =
+            configuration.suspicionMin.scaled(by: scale) * suspicionFactor(of: name, at: now)
         // Neither the suspect nor the first accuser can confirm. Waiting for confirmations
         // that nobody could give would only slow detection down.
         let witnesses = liveCount - 2
@@ -67,7 +73,7 @@ extension GossipCore {
         entry.member.incarnation = incarnation
         entry.changedAt = now
         members.update(entry)
-        setSuspicion(of: name, makeSuspicion(accuser: accuser, at: now))
+        setSuspicion(of: name, makeSuspicion(of: name, accuser: accuser, at: now))
         contacts[name]?.toldAt = now
         if previous != .suspect { out.append(.memberChanged(entry.member, previous: previous)) }
         let rumor = Rumor.suspect(name, incarnation: incarnation, accuser: accuser)

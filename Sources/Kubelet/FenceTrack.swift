@@ -7,32 +7,46 @@ import Objects
 struct FenceTrack: Sendable {
     private struct Fence: Equatable {
         var toleration: Span
+        var cgroup: String
         /// Nil before the first contact of this run.
         var end: Instant?
     }
 
     private let fencing: Fencing
-    private let cgroupRoot: String
     private var fences: [String: Fence] = [:]
     /// The contact from which the ends are counted.
     private var contact: Instant?
-    /// The guard does not know all of this.
-    private var isStale = false
+    /// The guard does not know all of this. At first it may have orders of an earlier daemon.
+    private var isStale = true
+    /// What is added to every lease because this daemon is about to restart.
+    private var grace = Span.zero
+    /// The ends that the guard has from an earlier daemon, until it is told others.
+    var inherited: [String: Instant] = [:]
+    /// Pods of which the leader waits to hear that they are fenced (``Mobility/pending``).
+    private(set) var unconfirmed: Set<String> = []
+    /// From when to when a Pod last had no lease, for those that have one again.
+    private var lapses: [String: ClosedRange<Instant>] = [:]
 
     /// The guard is told when contact has won this part of a lease.
     private static let renewalsPerLease: Int64 = 16
+    /// How long the runtime may take to report the containers that the guard has killed.
+    private static let lapseMemory = Span.minutes(1)
 
     init(_ configuration: KubeletConfiguration) {
         fencing = configuration.fencing
-        cgroupRoot = configuration.cgroupRoot
     }
 
     /// A Pod came, or is another than before.
-    mutating func note(_ pod: Pod) {
+    mutating func note(_ pod: Pod, cgroup: String?) {
         let fence = pod.fencedAfter.map { toleration in
             Fence(
-                toleration: toleration,
-                end: contact.map { fencing.end(after: $0, toleration: toleration) })
+                toleration: toleration, cgroup: cgroup ?? "",
+                end: contact.map { fencing.end(after: $0, toleration: toleration + grace) })
+        }
+        unconfirmed.remove(pod.uid)
+        if pod.mobility == .pending {
+            unconfirmed.insert(pod.uid)
+            isStale = true
         }
         guard fences[pod.uid] != fence else { return }
         fences[pod.uid] = fence
@@ -40,6 +54,8 @@ struct FenceTrack: Sendable {
     }
 
     mutating func forget(_ uid: String) {
+        lapses[uid] = nil
+        unconfirmed.remove(uid)
         if fences.removeValue(forKey: uid) != nil { isStale = true }
     }
 
@@ -48,6 +64,30 @@ struct FenceTrack: Sendable {
         guard let end = fence.end else { return .awaited }
         return now < end ? .held(until: end) : .lost
     }
+
+    /// The Pod's current or recent time without a lease, in which the guard may have killed it.
+    func lapse(of uid: String, at now: Instant) -> ClosedRange<Instant>? {
+        for case let end? in [inherited[uid], fences[uid]?.end] where end <= now {
+            return end...now
+        }
+        return lapses[uid].flatMap { now - $0.upperBound < Self.lapseMemory ? $0 : nil }
+    }
+
+    /// Whether some Pod would be fenced if this daemon stopped now, and no lease has ended yet.
+    func mayExtend(at now: Instant) -> Bool {
+        guard let contact, contact < .distantFuture, !fences.isEmpty else { return false }
+        return now < fencing.end(after: contact, toleration: .zero)
+    }
+
+    /// Adds ``Fencing/restartGrace`` to every lease. The leader must know of it already.
+    mutating func extend(at now: Instant) {
+        guard mayExtend(at: now), let contact else { return }
+        grace = Fencing.restartGrace
+        _ = renew(from: contact, at: now)
+    }
+
+    /// Asks for ``takeNews(at:)`` to report although no lease has changed.
+    mutating func invalidate() { isStale = true }
 
     func end(of uid: String, after now: Instant) -> Instant? {
         fences[uid]?.end.flatMap { $0 > now ? $0 : nil }
@@ -69,10 +109,11 @@ struct FenceTrack: Sendable {
     mutating func renew(from new: Instant, at now: Instant) -> [String] {
         let isShorter = new < contact ?? new
         let concerned = fences.filter { isShorter || now >= $0.value.end ?? .zero }.keys.sorted()
+        for uid in concerned { lapses[uid] = lapse(of: uid, at: now) }
         contact = new
         fences = fences.mapValues { fence in
             var fence = fence
-            fence.end = fencing.end(after: new, toleration: fence.toleration)
+            fence.end = fencing.end(after: new, toleration: fence.toleration + grace)
             return fence
         }
         isStale = true
@@ -80,29 +121,15 @@ struct FenceTrack: Sendable {
     }
 
     /// What the guard must know, in order, when that has changed.
-    mutating func takeNews() -> [GuardedPod]? {
+    mutating func takeNews(at now: Instant) -> [GuardedPod]? {
         // Until then a guard knows of an earlier daemon what it has to.
         guard isStale, contact != nil else { return nil }
         isStale = false
+        for (uid, end) in inherited where end <= now { lapses[uid] = end...now }
+        inherited = [:]
         return fences.sorted { $0.key < $1.key }.compactMap { uid, fence in
             guard let end = fence.end, end < .distantFuture else { return nil }
-            return GuardedPod(uid: uid, cgroup: "\(cgroupRoot)/pod\(uid)", end: end)
+            return GuardedPod(uid: uid, cgroup: fence.cgroup, end: end)
         }
-    }
-}
-
-extension KubeletCore {
-    mutating func onRenewal(
-        _ contact: Instant, _ now: Instant, _ out: inout Outbox<KubeletEffect>
-    ) {
-        for uid in fences.renew(from: contact, at: now) {
-            withPod(uid, now, &out) { $0.advance(&$1) }
-        }
-    }
-
-    mutating func tellGuard(_ out: inout Outbox<KubeletEffect>) {
-        // The first list of Pods may be of containers that an earlier daemon has under guard.
-        guard knowsPods, relist.last != nil, let pods = fences.takeNews() else { return }
-        out.append(.guardPods(pods))
     }
 }

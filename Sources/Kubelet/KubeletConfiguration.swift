@@ -52,11 +52,6 @@ package struct KubeletConfiguration: Sendable, Equatable {
     }
 
     package var hostAddress: String { addresses.first ?? "" }
-
-    /// Nil leaves it to the runtime.
-    func cgroup(ofPod uid: String) -> String? {
-        cgroupRoot.isEmpty ? nil : "\(cgroupRoot)/pod\(uid)"
-    }
 }
 
 /// What the kubelet learns of its machine from the shell.

@@ -56,7 +56,7 @@ extension KubeletCore {
             guard let pod = pods[uid], pod.stage == .active else { continue }
             folders += pod.measuredFolders(isDiskShort: node.pressures.contains(.disk))
             claims.merge(pod.claimedFolders(sources)) { first, _ in first }
-            groups[uid] = configuration.cgroup(ofPod: uid)
+            groups[uid] = pod.cgroup
         }
         let ticket = tickets.next()
         usage.ticket = ticket

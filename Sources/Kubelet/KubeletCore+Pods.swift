@@ -38,7 +38,7 @@ extension KubeletCore {
         if pods[pod.uid] == nil {
             admit(pod, [], [], isStatic: false, now, &out)
         } else {
-            fences.note(pod)
+            fences.note(pod, cgroup: pods[pod.uid]?.cgroup)
             withPod(pod.uid, now, &out) { $0.noteFresh(pod, &$1) }
         }
     }
@@ -70,6 +70,10 @@ extension KubeletCore {
     ) {
         var lifecycle = PodLifecycle(pod, isStatic: isStatic, configuration)
         lifecycle.report.acknowledged = pod.json["status"]
+        // What runs stays in its cgroup, which an older version may have chosen.
+        if let running = sandboxes.filter(\.isReady).max(by: { $0.attempt < $1.attempt }) {
+            lifecycle.cgroup = configuration.cgroup(of: running)
+        }
         insert(lifecycle)
         let isNew = sandboxes.isEmpty && !pod.isFinished && !pod.isBeingDeleted
         let refusal = isNew ? refusal(of: lifecycle, now, &out) : nil
@@ -89,7 +93,7 @@ extension KubeletCore {
         areNeedsStale = true
         areResizesStale = true
         pods[lifecycle.uid] = lifecycle
-        if !lifecycle.isStatic { fences.note(lifecycle.pod) }
+        if !lifecycle.isStatic { fences.note(lifecycle.pod, cgroup: lifecycle.cgroup) }
         let position = order.firstIndex { $0 > lifecycle.uid } ?? order.endIndex
         order.insert(lifecycle.uid, at: position)
     }
@@ -136,6 +140,7 @@ extension KubeletCore {
             machine: node.machine
                 ?? MachineFacts(cpuMilli: 0, memoryBytes: 0, ephemeralStorageBytes: 0),
             sources: sources, lease: fences.lease(of: uid, at: now), at: now, wall: wall)
+        turn.lapse = fences.lapse(of: uid, at: now)
         turn.isNetworkReady = node.runtimeMessage.isEmpty
         turn.node = node.document
         turn.heldVolumes = heldVolumes(besides: pod)
@@ -146,6 +151,7 @@ extension KubeletCore {
         turn.usage = usage.newest?.pods[uid] ?? [:]
         let (stage, needs) = (pod.stage, pod.needs)
         body(&pod, &turn)
+        if pod.reportFencing(&turn) { out.append(.podFenced(pod.key)) }
         if pod.stage != stage || pod.needs != needs { areNeedsStale = true }
         if pod.stage != stage || pod.resize.isWishNew { areResizesStale = true }
         pod.resize.isWishNew = false

@@ -66,7 +66,13 @@ extension KubeletCore {
         {
             return
         }
+        if tiers.onFinished(ticket, result, limits, now: now) {
+            guard case .failure(let error) = result else { return }
+            let message = "Failed to update Node Allocatable Limits: \(error.message)"
+            return recordOnNode("FailedNodeAllocatableEnforcement", message, isWarning: true, now)
+        }
         guard let pending = operations.removeValue(forKey: ticket) else { return }
+        if pending.operation == .runSandbox { startLimit.noteStart(at: now) }
         if pending.operation.changesRuntime { relist.touch(pending.uid) }
         withPod(pending.uid, now, &out) { $0.onFinished(pending.operation, result, &$1) }
     }

@@ -20,6 +20,8 @@ package struct KubeletCore: Sendable {
     var tickets = TicketCounter()
     var wall = WallTime(seconds: 0)
     var fences: FenceTrack
+    var restart = RestartNotice()
+    var tiers = CgroupTiers()
     var sources = PodSources(documents: [:], services: [:])
 
     var pods: [String: PodLifecycle] = [:]
@@ -41,6 +43,7 @@ package struct KubeletCore: Sendable {
 
     var operations: [Ticket: PendingOperation] = [:]
     var queue = OperationQueue()
+    var startLimit: StartLimit
     var writes: [Ticket: PendingWrite] = [:]
     var statics = StaticPods()
     var usage = UsageTrack()
@@ -85,6 +88,7 @@ package struct KubeletCore: Sendable {
         self.configuration = configuration
         self.random = random
         fences = FenceTrack(configuration)
+        startLimit = StartLimit(configuration.limits)
         node = NodeReporter(configuration)
         reclaimer = VolumeReclaimer(configuration)
         rotation = LogRotation(configuration.limits)
@@ -103,6 +107,7 @@ package struct KubeletCore: Sendable {
             return
         case .machine(let facts):
             node.machine = facts
+            startLimit.fit(to: facts)
             configuration.resolver = facts.resolver ?? configuration.resolver
             configuration.hostsFile = facts.hostsFile ?? configuration.hostsFile
             areResizesStale = true
@@ -112,6 +117,9 @@ package struct KubeletCore: Sendable {
             // It comes several times a second, and mostly concerns nobody.
             guard fences.isRenewal(contact) else { return }
             onRenewal(contact, now, &out)
+        case .guardInherited(let ends): fences.inherited = ends
+        case .stopping: onStopping(now, &out)
+        case .daemonStalled: startLimit.noteStall(at: now)
         case .shutdown(let grace, let criticalGrace): onShutdown(grace, criticalGrace, now)
         case .podsChanged(let changes): onPodsChanged(changes, now, &out)
         case .staticPods(let source, let manifests):
@@ -123,6 +131,7 @@ package struct KubeletCore: Sendable {
         case .volumesChanged(let changes): reclaimer.onVolumesChanged(changes)
         case .nodeChanged(let json):
             node.onNodeChanged(json)
+            if restart.withdrawal(from: node.document) != nil { fences.invalidate() }
             // A mirror belongs to its Node, so it waits for it.
             statics.isStale = true
         case .finished(let ticket, let result): onFinished(ticket, result, now, &out)
@@ -151,6 +160,8 @@ package struct KubeletCore: Sendable {
         consider(reclaimerDeadline)
         consider(rotation.deadline)
         consider(shutdownDeadline)
+        consider(restart.deadline)
+        consider(tiers.deadline)
         return earliest
     }
 
@@ -238,6 +249,8 @@ package struct KubeletCore: Sendable {
 
     private mutating func settle(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         settleStatics(now, &out)
+        if areResizesStale { updateTiers() }
+        tiers.advance(now, &tickets, into: &out)
         settleResizes(now, &out)
         settleRoom(now, &out)
         advanceShutdown(now, &out)
@@ -257,8 +270,8 @@ package struct KubeletCore: Sendable {
         nodeDeadline = node.deadline(after: now)
         reclaimerDeadline = reclaimer.deadline(after: now)
         // Before anything starts that is to be guarded.
-        tellGuard(&out)
-        queue.start(limits) { ticket, request in out.append(.runtime(ticket, request)) }
+        advanceFencing(now, &out)
+        queue.start(limits, sandboxesMax: startLimit.count) { out.append(.runtime($0, $1)) }
     }
 
     private mutating func observeNeeds(_ out: inout Outbox<KubeletEffect>) {

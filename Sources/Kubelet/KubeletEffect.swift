@@ -16,6 +16,10 @@ package enum KubeletEffect: Sendable, Equatable {
     /// From now on end the processes of exactly these Pods when their instant has come, whether
     /// this daemon lives or not, and whatever starts in them later.
     case guardPods([GuardedPod])
+    /// The guard has the leases with which Pods run on while the daemon is away.
+    case mayStop
+    /// The Pod's containers were killed because its lease ended; for the log.
+    case podFenced(ObjectKey)
     /// A rare branch was taken; tests ask for it.
     case mark(String)
 }

@@ -15,6 +15,12 @@ package enum KubeletInput: Sendable {
     /// about its Pods before. Fenced Pods run for a while from then on; before the first of a run,
     /// none is started.
     case contact(Instant)
+    /// When the guard ends which Pods, by UID, as an earlier daemon has told it; at the start.
+    case guardInherited([String: Instant])
+    /// The daemon is about to stop while its Pods run on. Answered by ``KubeletEffect/mayStop``.
+    case stopping
+    /// The daemon got no CPU for a noticeable time.
+    case daemonStalled
 
     /// The machine is about to be switched off: all Pods are to end within this time, of which the
     /// last part is for the critical ones. Answered by ``KubeletEffect/podsEnded``.

@@ -14,7 +14,7 @@ package struct KubeletLimits: Sendable, Equatable {
     /// ones wait their turn.
     package var operationsInFlightMax = 64
     /// Sandboxes that are made at once. With more, the first of many new Pods would get its
-    /// containers when the last has its sandbox.
+    /// containers when the last has its sandbox. A small or busy node makes fewer (``StartLimit``).
     package var sandboxesInFlightMax = 8
     /// Events that wait to be written; the newest are dropped beyond that.
     package var eventsWaitingMax = 256

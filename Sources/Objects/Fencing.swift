@@ -10,6 +10,10 @@ package struct Fencing: Sendable, Equatable {
     /// How much faster one machine's clock may run than another's, in percent.
     package var clockDriftMaxPercent = 10
 
+    /// What is added to the leases of a node that has announced a daemon restart
+    /// (``Node/restartNotice``).
+    package static let restartGrace: Span = .seconds(30)
+
     package init() {}
 
     /// When the machine ends them, by its own clock. The span shrinks by the drift where it is
@@ -32,12 +36,12 @@ extension Pod {
     /// How long after the end of its machine's lease the Pod goes on there, until it is stopped and
     /// another one takes its name; nil for a Pod that is not fenced.
     ///
-    /// Only Pods of StatefulSets are, whose names must not be there twice. One that tolerates for
-    /// ever that its machine is unreachable is neither stopped nor replaced. Of several tolerations
-    /// the longest counts: they can only be added to, and a machine that is cut off does not hear
-    /// of it.
+    /// Only Pods of StatefulSets are, whose names must not be there twice, and only unless they are
+    /// pinned. One that tolerates for ever that its machine is unreachable is neither stopped nor
+    /// replaced. Of several tolerations the longest counts: they can only be added to, and a
+    /// machine that is cut off does not hear of it.
     package var fencedAfter: Span? {
-        guard metadata.controller?.kind == Resource.statefulSets.kind else { return nil }
+        guard isOfStatefulSet, mobility != .pinned else { return nil }
         var longest: Int64 = 0
         for toleration in tolerations where toleration.tolerates(Self.unreachable) {
             guard let seconds = toleration.tolerationSeconds else { return nil }

@@ -4,13 +4,20 @@ import Base
 // and a leader that steps down without a majority (§6.2).
 extension RaftCore {
     mutating func resetElectionDeadline(at now: Instant) {
-        electionDeadline =
-            now
-            + random.span(
-                from: configuration.electionTimeoutMin, to: configuration.electionTimeoutMax)
+        let span = random.span(
+            from: configuration.electionTimeoutMin, to: configuration.electionTimeoutMax)
+        // A campaign is retried at the usual pace, so that a split vote ends within a lease.
+        electionDeadline = now + (leader == nil ? span : stretched(span, at: now))
+    }
+
+    /// Half as much again for each level. The longest, 2.5 times, leaves a fencing lease of eight
+    /// election timeouts enough time for one election.
+    private func stretched(_ timeout: Span, at now: Instant) -> Span {
+        timeout + timeout / 2 * Int64(backOff.level(at: now))
     }
 
     mutating func onElectionTimeout(at now: Instant, into out: inout Outbox<RaftEffect>) {
+        if leader != nil { timedOutTerm = term }
         abandonLeader(into: &out)
         guard mayCampaign else {
             electionDeadline = nil
@@ -223,7 +230,7 @@ extension RaftCore {
         }
         if now >= quorumDeadline {
             let heard = majority(own: now) { $0.lastHeard } ?? .zero
-            quorumDeadline = heard + configuration.electionTimeoutMax
+            quorumDeadline = heard + stretched(configuration.electionTimeoutMax, at: now)
             if now >= quorumDeadline {
                 out.append(.mark("raft.quorum.lost"))
                 becomeFollower(term: term, at: now, into: &out)

@@ -73,6 +73,11 @@ extension RaftCore {
         _ message: RaftMessage, of messageTerm: UInt64, from peer: MachineName, at now: Instant,
         into out: inout Outbox<RaftEffect>
     ) {
+        if messageTerm == timedOutTerm {
+            // That leader was only slow: one that restarts does not lead the same term again.
+            timedOutTerm = nil
+            backOff.noteFalsePositive(at: now)
+        }
         guard isCurrent(messageTerm, at: now, into: &out) else {
             // The sender learns the newer term and steps down.
             out.append(.send(to: peer, .heartbeatResponse(term: term, round: 0)))

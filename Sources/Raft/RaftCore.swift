@@ -39,6 +39,10 @@ package struct RaftCore: Sendable {
     /// answered a leader just before. Votes are refused for a while after it. It outlives
     /// `leader`: who forgets a leader has still made it believe that it is followed.
     var leaderHeard: Instant?
+    /// Stretches the wait for a leader's next message, and a leader's wait for its quorum.
+    var backOff = TimeoutBackOff()
+    /// The last term whose leader this machine gave up for its silence.
+    var timedOutTerm: UInt64?
     /// Where this machine's own vote counts.
     private(set) var ownSeat = RaftSeat()
     /// Nobody else's vote counts.
@@ -143,6 +147,7 @@ package struct RaftCore: Sendable {
         case .transferLeadership(let target): onTransfer(to: target, at: now, into: &out)
         case .shun(let member): onShun(member)
         case .readmit(let member): onReadmit(member)
+        case .falseVerdict: backOff.noteFalsePositive(at: now)
         case .wake: onWake(at: now, into: &out)
         }
         finish(at: now, into: &out)

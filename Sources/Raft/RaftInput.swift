@@ -39,6 +39,8 @@ package enum RaftInput: Equatable, Sendable {
     /// All that was decided meanwhile is in the log. The machine is told of contact again when it
     /// has applied it.
     case readmit(MachineName)
+    /// Gossip declared a voter failed that was only slow: election timeouts grow for a while.
+    case falseVerdict
     /// `deadline` has come.
     case wake
 }

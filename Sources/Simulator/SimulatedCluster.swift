@@ -1,6 +1,7 @@
 import API
 package import Base
-import JSON
+package import JSON
+package import Objects
 
 /// A world with the usual work, and words for what a test does with it.
 package final class SimulatedCluster {
@@ -112,7 +113,26 @@ package final class SimulatedCluster {
     /// What is missing, in words.
     package var pending: String { world.violation ?? Convergence(world).pending() ?? "nothing" }
 
-    package var isAtFullStrength: Bool { Convergence(world).workloads() == nil }
+    package var isAtFullStrength: Bool {
+        Convergence(world).workloads(duringFailover: true) == nil
+    }
+
+    /// The stored objects of a type, as the leader has them.
+    package func objects(_ resource: Resource) -> [JSON] { Convergence(world).objects(resource) }
+
+    /// Creates objects in the namespace `default`, or outside of any; true when all are there.
+    package func create(_ objects: [(Resource, JSON)]) -> Bool {
+        create(
+            objects.map { resource, body in
+                let root = resource.group.isEmpty ? "/api" : "/apis"
+                let scope = resource.isNamespaced ? "/namespaces/default" : ""
+                return ("\(root)/\(resource.apiVersion)\(scope)/\(resource.plural)", body)
+            })
+        return world.run(within: .seconds(20)) { isCreated }
+    }
+
+    /// Sends a merge patch until it is acknowledged, while the world goes on.
+    package func patch(_ path: String, _ patch: JSON) { world.add(Patcher(path, patch)) }
 
     private var namespaceObject: (path: String, body: JSON) {
         (

@@ -35,7 +35,7 @@ struct VerbsAdmissionTests {
         #expect(
             tolerations.map(\.key)
                 == ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"])
-        #expect(tolerations.allSatisfy { $0.effect == "NoExecute" && $0.tolerationSeconds == 0 })
+        #expect(tolerations.allSatisfy { $0.effect == "NoExecute" && $0.tolerationSeconds == 300 })
         #expect(pod["spec"]?["priority"]?.integer == 0)
     }
 

@@ -94,7 +94,7 @@ import Testing
             default: nil
             }
         }
-        #expect(kinds.sorted() == ["create", "create", "delete", "delete", "status", "taint"])
+        #expect(kinds.sorted() == ["create", "create", "status", "taint"])
         cluster.settle()
         #expect(cluster.spread() == ["machine-1": 3, "machine-3": 3])
         let node = cluster.api[ObjectKey(.nodes, name: "machine-2")].map { Node($0) }
@@ -108,6 +108,19 @@ import Testing
         let returned = cluster.api[ObjectKey(.nodes, name: "machine-2")].map { Node($0) }
         #expect(returned?.isReady == true)
         #expect(returned?.taints.isEmpty == true)
+    }
+
+    @Test func aBurstIsSpreadOverTurnsOfTheDaemon() {
+        var cluster = ControlHarness.cluster()
+        let before = cluster.writes.count
+        cluster.user { api in
+            for number in 1...300 { api.must(.create(.pods, SchedulerTests.pod("p\(number)"))) }
+        }
+        // Another input of the same turn brings no new budget.
+        cluster.feed(.authorities("PEM"))
+        #expect((1...128).contains(cluster.writes.count - before))
+        cluster.run(for: .zero)
+        #expect(cluster.writes.count - before == 300)
     }
 
     @Test(arguments: 0..<8)
@@ -141,6 +154,9 @@ import Testing
         #expect(cluster.spread("api").values.reduce(0, +) == 3)
         #expect(Set(cluster.spread().keys).isSubset(of: cluster.alive))
         #expect(cluster.api.violations.isEmpty)
+        // The originals on failed machines go later.
+        cluster.run(for: .seconds(31))
+        #expect(cluster.api.all(.pods).count == 9)
         let count = cluster.writes.count
         cluster.run(for: .minutes(20))
         #expect(cluster.writes.count == count, "a quiet cluster writes")
@@ -153,7 +169,10 @@ import Testing
             .reduce(0) { $0 + ($1["spec"]?["replicas"]?.integer ?? 0) }
         #expect(wanted <= 7, "the ReplicaSets of a rollout want \(wanted)")
         let pods = cluster.pods("api").filter { !cluster.leaving.contains($0.key) }
-        #expect(pods.count <= 3, "\(pods.count) Pods of a Deployment that nobody changed")
+        // A replacement counts together with its original.
+        let names = Set(cluster.pods("api").map(\.name))
+        let count = pods.count { !names.contains($0.replaces ?? "") }
+        #expect(count <= 3, "\(count) replicas of a Deployment that nobody changed")
         var requested: [String: Int64] = [:]
         for pod in cluster.api.all(.pods).map(Pod.init) {
             guard let node = pod.nodeName, !pod.isFinished else { continue }

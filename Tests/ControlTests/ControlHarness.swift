@@ -30,6 +30,7 @@ struct ControlHarness {
         case commit(Ticket, ObjectWrite)
         case finish(Ticket, WriteResult)
         case run(ObjectKey)
+        case restore(ObjectKey)
         case stop(ObjectKey)
         case report(String)
         case measure
@@ -71,7 +72,7 @@ struct ControlHarness {
     mutating func addMachine(_ name: String, cpu: String = "4") {
         alive.insert(name)
         api.must(.create(.nodes, Self.node(name, cpu: cpu)))
-        feed(.peerStatus(MachineName(name)!, .alive))
+        feed(.peerStatus(MachineName(name)!, .alive, since: now))
     }
 
     static func node(_ name: String, cpu: String = "4", ready: String = "True") -> JSON {
@@ -95,7 +96,7 @@ struct ControlHarness {
         agenda.removeAll {
             switch $0.action {
             case .commit, .finish: true
-            case .run, .stop, .report, .measure, .sign, .probe: false
+            case .run, .restore, .stop, .report, .measure, .sign, .probe: false
             }
         }
         leaving = []
@@ -172,21 +173,28 @@ struct ControlHarness {
     mutating func fail(_ name: String) {
         alive.remove(name)
         feed(.contact(MachineName(name)!, now))
-        feed(.peerStatus(MachineName(name)!, .failed))
+        feed(.peerStatus(MachineName(name)!, .failed, since: now))
     }
+
+    /// The machine responds to gossip, but its kubelet does nothing.
+    mutating func silenceKubelet(of name: String) { alive.remove(name) }
 
     /// The daemon ends in order; its Pods run on.
     mutating func stopDaemon(of name: String) {
         alive.remove(name)
         feed(.contact(MachineName(name)!, now))
-        feed(.peerStatus(MachineName(name)!, .left))
+        feed(.peerStatus(MachineName(name)!, .left, since: now))
     }
 
-    mutating func recover(_ name: String) {
+    /// - Parameter restoringPods: its kubelet reports its running Pods Ready again.
+    mutating func recover(_ name: String, restoringPods: Bool = true) {
         alive.insert(name)
-        feed(.peerStatus(MachineName(name)!, .alive))
+        feed(.peerStatus(MachineName(name)!, .alive, since: now))
         schedule(.milliseconds(100), .report(name))
-        for pod in api.all(.pods) where Pod(pod).nodeName == name { observe(Pod(pod).key, pod) }
+        for pod in api.all(.pods) where Pod(pod).nodeName == name {
+            observe(Pod(pod).key, pod)
+            if restoringPods { schedule(.milliseconds(200), .restore(Pod(pod).key)) }
+        }
     }
 
     /// When something is due next, and whether it is the core's own deadline.
@@ -246,6 +254,11 @@ struct ControlHarness {
             }
         case .finish(let ticket, let result): feed(.finished(ticket, result))
         case .run(let key): run(pod: key)
+        case .restore(let key):
+            guard let pod = api[key].map(Pod.init), alive.contains(pod.nodeName ?? ""),
+                pod.phase == "Running"
+            else { break }
+            setReady(key)
         case .stop(let key):
             if let node = api[key].flatMap({ Pod($0).nodeName }), alive.contains(node) {
                 api.end(key)
@@ -275,6 +288,11 @@ struct ControlHarness {
                 ]
             ])
         publish()
+    }
+
+    mutating func setReady(_ key: ObjectKey, _ status: JSON = "True") {
+        let ready: JSON = ["type": "Ready", "status": status]
+        user { $0.must(.patch(key, ["status": ["conditions": [ready]]], subresource: "status")) }
     }
 
     private mutating func report(_ name: String) {

@@ -51,7 +51,8 @@ import Testing
         cluster.run(for: .seconds(20))
         #expect(pod("web-1", cluster)?.uid == lost.uid)
         // What is known of its last contact does not count when it is lost again.
-        cluster.feed(.peerStatus(try #require(MachineName(lost.nodeName ?? "")), .failed))
+        let node = try #require(MachineName(lost.nodeName ?? ""))
+        cluster.feed(.peerStatus(node, .failed, since: cluster.now))
         cluster.run(for: .seconds(20))
         #expect(pod("web-1", cluster)?.uid == lost.uid)
     }
@@ -131,7 +132,8 @@ import Testing
         let lost = try #require(pod("web-1", cluster))
         cluster.fail(lost.nodeName ?? "")
         cluster.user { $0.must(.delete(ObjectKey(.nodes, name: lost.nodeName ?? ""))) }
-        cluster.run(for: .seconds(5))
+        // Whether it had announced a restart went with the Node.
+        cluster.run(for: .seconds(35))
         #expect(pod("web-1", cluster)?.uid == lost.uid)
         cluster.run(for: .seconds(2))
         #expect(pod("web-1", cluster)?.uid != lost.uid)

@@ -23,7 +23,9 @@ import Testing
             return ["tolerations": [toleration]]
         }
         cluster.user { api in
-            api.must(.create(.pods, Self.pod("now", on: "machine-1")))
+            var now = Self.pod("now", on: "machine-1", tolerating(0))
+            now["metadata"]?["managedFields"] = [["fieldsV1": ["f:spec": ["f:tolerations": [:]]]]]
+            api.must(.create(.pods, now))
             api.must(.create(.pods, Self.pod("later", on: "machine-1", tolerating(30))))
             api.must(.create(.pods, Self.pod("never", on: "machine-1", tolerating(nil))))
         }
@@ -60,7 +62,9 @@ import Testing
         cluster.user { $0.must(.create(.pods, Self.pod("p", on: "machine-1"))) }
         cluster.settle()
         cluster.stopDaemon(of: "machine-1")
-        cluster.run(for: .seconds(31))
+        cluster.run(for: .seconds(30))
+        cluster.fail("machine-1")
+        cluster.run(for: .seconds(301))
         #expect(cluster.api.all(.pods).isEmpty)
         let key = ObjectKey(.nodes, name: "machine-1")
         #expect(cluster.api[key].map { Node($0).condition("Ready")?.status } == "Unknown")
@@ -78,6 +82,10 @@ import Testing
                     ObjectKey(.nodes, name: "machine-1"),
                     ["status": ["conditions": [notReady]]], subresource: "status"))
         }
+        cluster.silenceKubelet(of: "machine-1")
+        cluster.run(for: .seconds(298))
+        #expect(cluster.api.all(.pods).map { Pod($0).isBeingDeleted } == [false])
+        cluster.run(for: .seconds(3))
         let writes = Array(cluster.writes[before...])
         let key = ObjectKey(.pods, namespace: "default", name: "p")
         #expect(
@@ -237,7 +245,7 @@ import Testing
         let node = ControlHarness.node("a")
         let key = ObjectKey(.nodes, name: "a")
         core.step(.changed([(key, StoredObject(node))]), at: .zero, into: &out)
-        core.step(.peerStatus(MachineName("a")!, .failed), at: .zero, into: &out)
+        core.step(.peerStatus(MachineName("a")!, .failed, since: .zero), at: .zero, into: &out)
         core.step(.wake, at: .zero, into: &out)
         #expect(out.isEmpty)
         #expect(core.deadline == nil)

@@ -25,7 +25,7 @@ import Testing
         var out = Outbox<ControlEffect>()
         core.step(.started, at: .zero, into: &out)
         core.step(.loaded([pod("a", node: "gone", version: 1)]), at: .zero, into: &out)
-        core.step(.peerStatus(MachineName("gone")!, .failed), at: .zero, into: &out)
+        core.step(.peerStatus(MachineName("gone")!, .failed, since: .zero), at: .zero, into: &out)
         core.step(.wake, at: .zero, into: &out)
         #expect(out.isEmpty)
         #expect(core.deadline == nil)

@@ -39,11 +39,11 @@ import Testing
         cluster.settle()
         #expect(cluster.api.all(.leases).count == 1 && cluster.api.all(.csiNodes).count == 1)
         // So a new leader takes the machines of which it has not heard.
-        cluster.feed(.peerStatus(name, .failed))
+        cluster.feed(.peerStatus(name, .failed, since: .zero))
         cluster.lead()
         cluster.settle()
         #expect(cluster.api.all(.leases).count == 1 && cluster.api.all(.csiNodes).count == 1)
-        cluster.feed(.peerStatus(name, .alive))
+        cluster.feed(.peerStatus(name, .alive, since: .zero))
         cluster.settle()
         #expect(cluster.api.all(.leases).count == 2 && cluster.api.all(.csiNodes).count == 2)
     }

@@ -115,7 +115,7 @@ import Testing
         cluster.user { $0.must(.create(.pods, pod)) }
         cluster.settle()
         cluster.fail("machine-1")
-        cluster.settle()
+        cluster.run(for: .seconds(301))
         let held = cluster.api[key].map(Pod.init)
         #expect(held?.isBeingDeleted == true)
         #expect(held?.phase == "Failed")

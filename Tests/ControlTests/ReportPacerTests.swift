@@ -72,7 +72,14 @@ import Testing
             return (ObjectKey(.pods, namespace: "default", name: "pod-\(number)"), pod)
         }
         core.lead(objects, at: now, into: &out)
+        finishTurns(&core, at: now, into: &out)
         return (core, Self.writes(&out))
+    }
+
+    private static func finishTurns(
+        _ core: inout ControlCore, at now: Instant, into out: inout Outbox<ControlEffect>
+    ) {
+        while core.deadline == .zero { core.step(.wake, at: now, into: &out) }
     }
 
     private static func writes(_ out: inout Outbox<ControlEffect>) -> [ObjectWrite] {
@@ -108,10 +115,12 @@ import Testing
         var node = SchedulerTests.node("machine-1", cpu: "2")
         node["metadata"]?["resourceVersion"] = "1000"
         node["metadata"]?["uid"] = "node"
-        core.step(.peerStatus(MachineName("machine-1")!, .alive), at: Self.at(1), into: &out)
+        let alive = ControlInput.peerStatus(MachineName("machine-1")!, .alive, since: .zero)
+        core.step(alive, at: Self.at(1), into: &out)
         core.step(
             .changed([(ObjectKey(.nodes, name: "machine-1"), StoredObject(node))]), at: Self.at(1),
             into: &out)
+        Self.finishTurns(&core, at: Self.at(1), into: &out)
         let bound = Self.writes(&out).count { if case .bind = $0 { true } else { false } }
         #expect(bound == 2)
     }

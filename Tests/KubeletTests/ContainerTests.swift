@@ -439,10 +439,11 @@ import Testing
         }
         _ = start(
             makePod(spec: ["containers": .array(containers), "resources": whole]), world)
+        let tier = quality == "Guaranteed" ? "" : "/\(quality.lowercased())"
         #expect(
             world.sandboxes.last?.cgroup
                 == CgroupSettings(
-                    path: "/kubepods/poduid-web", cpuShares: shares, cpuQuota: quota,
+                    path: "/kubepods\(tier)/poduid-web", cpuShares: shares, cpuQuota: quota,
                     cpuPeriod: 100_000, memoryLimitBytes: memory, processesMax: nil))
         #expect(world.pod("web")?.status["qosClass"] == .string(quality))
     }

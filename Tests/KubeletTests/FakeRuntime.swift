@@ -48,6 +48,7 @@ struct FakeRuntime {
     var execOutput: String?
     /// What the groups of Pods were changed to.
     var cgroups: [CgroupSettings] = []
+    var tiers: [CgroupSettings] = []
     /// The runtime's refusal of other resources.
     var updateError: String?
     var statistics = MachineStatistics(time: WallTime(seconds: 0))
@@ -208,6 +209,9 @@ struct FakeRuntime {
         case .mountImage(let reference, let path):
             trace.append("mount \(reference)")
             directories.insert(path)
+            return .success(.done)
+        case .configureCgroups(let groups):
+            tiers = groups
             return .success(.done)
         case .rotateLogs(let logs, _, _):
             rotations.append(logs)

@@ -13,7 +13,7 @@ import Testing
         while world.starts.isEmpty, world.now < .zero + .seconds(5) {
             world.run(for: .milliseconds(1))
         }
-        #expect((8...16).contains(world.sandboxes.count))
+        #expect((4...8).contains(world.sandboxes.count))
         world.run(for: .seconds(1))
         #expect(names.allSatisfy { world.pod($0)?.phase == "Running" })
     }

@@ -54,6 +54,10 @@ final class World {
     var measuredClaims: [ObjectKey: String] = [:]
     /// When the machine might be switched off.
     var podsEndedAt: Instant?
+    /// When the daemon might stop.
+    var mayStopAt: Instant?
+    /// The Pods that were logged as fenced.
+    var fenced: [String] = []
     var requests = 0
     var tokenRequests = 0
     /// How far this machine's clock is behind that of the others.
@@ -69,7 +73,7 @@ final class World {
     private(set) var now = Instant.zero
     private var pending: [(at: Instant, sequence: Int, delivery: Delivery)] = []
     private var sequence = 0
-    private var hasAPI = true
+    var hasAPI = true
     private var observed: [ObjectKey] = []
     private var namespaces: [String] = []
     private var isOnlyVoter = false
@@ -123,6 +127,7 @@ final class World {
         core = KubeletCore(configuration: configuration, random: Random(seed: 2))
         observed = []
         namespaces = []
+        send(.guardInherited(Dictionary(guarded.map { ($0.uid, $0.end) }, uniquingKeysWith: min)))
         boot(hasRuntime: hasRuntime)
     }
 
@@ -303,6 +308,8 @@ final class World {
         case .configureNetwork(let ticket, _):
             later(.milliseconds(1), .input(.finished(ticket, .success(.done))))
         case .podsEnded: podsEndedAt = now
+        case .mayStop: mayStopAt = now
+        case .podFenced(let key): fenced.append(key.name)
         case .guardPods(let pods):
             guarded = pods
             for pod in pods { later(pod.end - now, .fence(uid: pod.uid)) }

@@ -25,6 +25,16 @@ import Testing
         ["meta l4proto tcp dnat to 10.244.0.\(machine):80"]
     }
 
+    @Test func `endpoints on a silent node are used only when there are no others`() throws {
+        var proxy = SampleProxy.proxy([Self.service(), Self.pod(on: 2), Self.pod(on: 3)])
+        let all = proxy.rules
+        let (second, third) = (MachineName("machine-2"), MachineName("machine-3"))
+        _ = proxy.setSilent(true, node: try #require(second))
+        #expect(proxy.rules == SampleProxy.proxy([Self.service(), Self.pod(on: 3)]).rules)
+        _ = proxy.setSilent(true, node: try #require(third))
+        #expect(proxy.rules == all)
+    }
+
     // MARK: Traffic policies
 
     @Test func `traffic that is kept inside reaches endpoints of this machine only`() {

@@ -39,6 +39,27 @@ struct ConfigurationTests {
         #expect(patient.fencing.leaseMilliseconds == 16_000)
     }
 
+    @Test func thePatientProfileSetsDefaultsThatFieldsOverride() throws {
+        let head = "name: a\naddress: 192.0.2.11\nfailureDetection: patient\n"
+        let patient = try read(head)
+        #expect(patient.mesh.suspicionMilliseconds == 5_000)
+        #expect(patient.raft.electionTimeoutMilliseconds == 2_500)
+        #expect(patient.fencing.leaseMilliseconds == 20_000)
+        let tuned = try read(head + "mesh: {suspicionMilliseconds: 9000}\n")
+        #expect(tuned.mesh.suspicionMilliseconds == 9_000)
+        #expect(tuned.mesh.probeIntervalMilliseconds == 1_000)
+        #expect(
+            refusal(of: head.replacing("patient", with: "slow"))
+                == "config.yaml:3:19: failureDetection must be fast or patient")
+    }
+
+    @Test func anExplicitDefaultTolerationOfZeroIsKept() throws {
+        let head = "name: a\naddress: 192.0.2.11\n"
+        #expect(try read(head).control.defaultTolerationSeconds == nil)
+        let explicit = try read(head + "control: {defaultTolerationSeconds: 0}\n")
+        #expect(explicit.control.defaultTolerationSeconds == 0)
+    }
+
     @Test func anUnknownFieldIsNamedWithItsPlaceAndTheNearestName() {
         let text = refusal(of: "name: a\naddress: 192.0.2.1\nkubelet:\n    maxPodz: 3\n")
         #expect(

@@ -58,6 +58,7 @@ import Testing
         ])
         return KubeletMetrics(
             node: "machine-1", statistics: statistics, pods: [pod],
+            cgroups: ["uid-a": "/kubepods/poduid-a"],
             counts: [("uid-a", "c", "Liveness", ProbeCounts(successful: 7, failed: 1, unknown: 0))],
             terminations: TerminationCounts([
                 .init(containerType: "container", exitCode: 139, reason: "Error"): 2
@@ -90,12 +91,14 @@ import Testing
         var statistics = MachineStatistics(time: WallTime(seconds: 1_700_000_000))
         statistics.pods = ["uid-a": ["c": container, "d": container]]
         let pod = Pod(["metadata": ["name": "a", "namespace": "default", "uid": "uid-a"]])
-        let metrics = KubeletMetrics(node: "m", statistics: statistics, pods: [pod], counts: [])
+        let metrics = KubeletMetrics(
+            node: "m", statistics: statistics, pods: [pod], cgroups: [:], counts: [])
         #expect(metrics.resources.contains("\npod_memory_working_set_bytes{"))
     }
 
     @Test func `before the first measurement only the failure is told`() {
-        let text = KubeletMetrics(node: "a", statistics: nil, pods: [], counts: []).resources
+        let text = KubeletMetrics(node: "a", statistics: nil, pods: [], cgroups: [:], counts: [])
+            .resources
         #expect(text.hasSuffix("\nresource_scrape_error 1\n"))
         #expect(!text.contains("node_"))
     }

@@ -59,10 +59,12 @@ extension Evaluation {
                     && ($0.effect == "NoExecute" || $0.effect.isEmpty)
             }
             guard !isCovered else { continue }
-            tolerations.append([
-                "key": .string(key), "operator": "Exists", "effect": "NoExecute",
-                "tolerationSeconds": .integer(configuration.defaultTolerationSeconds),
-            ])
+            // For a StatefulSet Pod this one is the delay of fencing, on nodes of every version.
+            let delaysFencing = key != Self.notReady && Pod(document).isOfStatefulSet
+            let seconds =
+                configuration.defaultTolerationSeconds
+                ?? (delaysFencing ? 0 : Toleration.defaultSeconds)
+            tolerations.append(Toleration(ofNoExecute: key, seconds: seconds).json)
         }
         if !tolerations.isEmpty {
             document[path: ["spec", "tolerations"]] = .array(tolerations)

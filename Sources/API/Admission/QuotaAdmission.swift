@@ -59,11 +59,25 @@ extension Evaluation {
             }
             more = more.filter { $1.quantity > .zero }
             guard !more.isEmpty else { continue }
-            try check(more, fits: quota, target)
+            let covered = old == nil ? usageOfOriginal(of: document, quota, target) : ResourceList()
+            let excess = more.filter { $1.quantity > covered[$0]?.quantity ?? .zero }
+            try check(excess, fits: quota, target)
             quota.json[path: ["status", "used"]] = (quota.used + more).json
             writes.preconditions.append(.unchanged(key, since: stored.modRevision))
             writes.operations.append(.put(key, quota.json.bytes))
         }
+    }
+
+    /// What the Pod uses that a controller replaces with this one. It stays charged until it is
+    /// evicted, and a full quota must not block its failover.
+    private func usageOfOriginal(
+        of document: JSON, _ quota: ResourceQuota, _ target: ResourceTarget
+    ) -> ResourceList {
+        guard target.resource == .pods, !options.isOfClient, let name = Pod(document).replaces,
+            let original = stored(.pods, namespace: target.namespace, name: name)?.json,
+            quota.covers(original, .pods)
+        else { return ResourceList() }
+        return QuotaUsage.usage(of: original, .pods)
     }
 
     private func check(

@@ -12,8 +12,9 @@ package struct APIConfiguration: Sendable {
     package var version: VersionInfo
     /// Where clients reach this machine's API, as `host:port`; discovery tells them.
     package var serverAddress: String
-    /// What new Pods get as `tolerationSeconds` for Nodes that are not ready or unreachable.
-    package var defaultTolerationSeconds: Int64
+    /// What new Pods get as `tolerationSeconds` for Nodes that are not ready or unreachable;
+    /// nil unless the operator has set it.
+    package var defaultTolerationSeconds: Int64?
     package var limits: APILimits
     /// In which CronJobs may name their schedules.
     package var zones: TimeZones
@@ -23,7 +24,7 @@ package struct APIConfiguration: Sendable {
         clusterDomain: String = "cluster.local",
         tokenIssuer: String = "https://kubernetes.default.svc.cluster.local",
         version: VersionInfo = VersionInfo(), serverAddress: String = "localhost:6443",
-        defaultTolerationSeconds: Int64 = 0,
+        defaultTolerationSeconds: Int64? = nil,
         limits: APILimits = APILimits(), zones: TimeZones = .utc
     ) {
         self.serviceNetwork = serviceNetwork

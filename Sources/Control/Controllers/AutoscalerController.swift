@@ -192,6 +192,7 @@ private struct AutoscalerReview {
             return nil
         }
         let pods = state.pods(selectedBy: selector, inNamespace: autoscaler.key.namespace)
+            .filter { !state.isDisplaced($0) }
         let calculator = ReplicaCalculator(
             pods: pods.map(\.pod), usage: usage, rules: rules, current: target.scale.replicas,
             now: context.wall)

@@ -26,6 +26,7 @@ package enum DisruptionController: Controller {
                 .filter { budget in labels.contains { selects(budget, $0) } }.map(\.key)
             let isDisrupted = state.pod(change.key)?.disruptedSince != nil
             return isDisrupted ? budgets + [change.key] : budgets
+        case .nodes: return change.changesNodeReadiness ? state.keys(.podDisruptionBudgets) : []
         case .replicaSets, .replicationControllers, .deployments, .statefulSets:
             guard change.old?.generation != change.new?.generation else { return [] }
             return state.records(.podDisruptionBudgets, inNamespace: namespace).map(\.key)
@@ -144,7 +145,8 @@ package enum DisruptionController: Controller {
             result.requeue(after: end - context.wall)
         }
         let healthy = pods.count {
-            $0.isReady && !state.isDeparting($0) && granted[$0.key.name] == nil
+            $0.isReady && !state.isDeparting($0) && !state.isDisplaced($0)
+                && granted[$0.key.name] == nil
         }
         let allowed = expected > 0 ? max(0, healthy - desired) : 0
         var status = budget.status

@@ -34,7 +34,7 @@ package enum NodeLeaseController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard state.machines[key.name] == .alive,
+        guard state.isMachineAlive(key.name),
             let node = state.record(ObjectKey(.nodes, name: key.name)), !node.isBeingDeleted,
             let home = state.record(ObjectKey(.namespaces, name: namespace)),
             !home.isBeingDeleted

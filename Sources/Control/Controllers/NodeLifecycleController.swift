@@ -6,16 +6,12 @@ package import Objects
 /// evicts the Pods that do not tolerate them (`node-lifecycle-controller` and
 /// `taint-eviction-controller`).
 ///
-/// A machine that the mesh declared failed cannot stop its Pods, so they leave the API without
-/// grace; a Node that is merely not ready stops them in good order. Evictions do not wait for the
-/// taint or the condition to be written.
-///
-/// Pods that must not run twice leave the API when their machine has ended them by itself
-/// (``Fencing``).
+/// ``Eviction`` says when and how each Pod goes. Evictions do not wait for the taint or the
+/// condition to be written.
 package enum NodeLifecycleController: Controller {
     private static let statusInterval = Span.seconds(1)
     /// A machine that is back writes its Node in turns with the leader until it is readmitted; its
-    /// Pods are spared that.
+    /// Pods are marked when the Node is, and otherwise only after this delay.
     private static let podsDelay = Span.seconds(5)
     private static let component = "node-controller"
 
@@ -51,9 +47,7 @@ package enum NodeLifecycleController: Controller {
         of node: NodeRecord, _ record: ObjectRecord, in state: ClusterState,
         _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        let managed = [
-            WellKnownTaint.notReady, WellKnownTaint.unreachable, WellKnownTaint.unschedulable,
-        ] + WellKnownTaint.ofConditions.map(\.key)
+        let managed = WellKnownTaint.transient + [WellKnownTaint.unschedulable]
         let wanted = state.wantedTaints(of: node)
         func same(_ left: Taint, _ right: Taint) -> Bool {
             left.key == right.key && left.effect == right.effect
@@ -122,6 +116,7 @@ package enum NodeLifecycleController: Controller {
                 about: record.key, uid: record.uid, reason: "NodeNotReady",
                 message: "Node \(node.name) status is now: NodeNotReady",
                 component: component))
+        markPods(of: node, in: state, context, &result)
         result.requeue(after: podsDelay)
     }
 
@@ -139,11 +134,8 @@ package enum NodeLifecycleController: Controller {
             "type": "Ready", "status": "False",
             "lastTransitionTime": .string(context.wall.rfc3339),
         ]
-        // Those that are replaced in a few seconds are left as they are.
         for pod in state.pods(onNode: node.name)
-        where pod.isReady && state.isActive(pod) && !going.contains(pod.key)
-            && state.fenceTime(of: pod, context) == nil
-        {
+        where pod.isReady && state.isActive(pod) && !going.contains(pod.key) {
             result.propose(
                 .patchStatus(pod.key, uid: pod.uid, ["conditions": [condition]]),
                 why: "its machine does not answer the mesh",
@@ -160,102 +152,19 @@ extension NodeLifecycleController {
         _ result: inout Reconciliation
     ) {
         let taints = state.effectiveTaints(of: node).filter { $0.effect == "NoExecute" }
-        let isAway = state.isMachineAway(node.name)
-        guard !taints.isEmpty || isAway else { return }
-        // Somebody vouches that nothing runs on the lost machine any more.
-        let isOutOfService =
-            state.isMachineLost(node.name)
-            && taints.contains { $0.key == WellKnownTaint.outOfService }
+        guard !taints.isEmpty || state.isMachineAway(node.name) else { return }
         for pod in state.pods(onNode: node.name) {
-            // A machine whose daemon said goodbye ends numbered Pods as one that is dead. One that
-            // is back keeps them, though its Node may not say so yet.
-            let isNumbered = state.isNumbered(pod)
-            let isFenced = isAway && isNumbered && !isOutOfService
-            let taints =
-                isNumbered ? taints.filter { $0.key != WellKnownTaint.unreachable } : taints
-            let isLost = isFenced || state.isMachineLost(node.name)
-            if state.isDeletionUnderWay(uid: pod.uid) || (pod.isBeingDeleted && !isLost) {
+            guard let eviction = Eviction(of: pod, from: node, taints, in: state, context) else {
                 continue
             }
-            var wait =
-                isFenced
-                ? state.fenceTime(of: pod, context)
-                : evictionTime(of: pod, node, taints, context).map { $0 - context.wall }
-            // What was to go goes, whatever it tolerates (`gcTerminating`).
-            if isOutOfService, pod.isBeingDeleted { wait = .zero }
-            guard let wait else { continue }
-            guard wait <= .zero else {
-                result.requeue(after: wait)
+            guard eviction.wait <= .zero else {
+                result.requeue(after: eviction.wait)
                 continue
             }
             guard result.proposals.count < context.configuration.burstMax else {
                 return result.requeue(after: .zero)
             }
-            if !isLost || state.isHeld(pod) { mark(pod, isLost: isLost, context, &result) }
-            propose(evictionOf: pod, isLost: isLost, &result)
+            eviction.propose(in: state, context, &result)
         }
-    }
-
-    /// When the Pod has to go; nil when it tolerates all taints without end.
-    private static func evictionTime(
-        of pod: PodRecord, _ node: NodeRecord, _ taints: [Taint], _ context: ControlContext
-    ) -> WallTime? {
-        let tolerations = pod.pod.tolerations
-        var due: WallTime?
-        for taint in taints {
-            let written = node.taints.first { $0.key == taint.key && $0.effect == taint.effect }
-            let added = written?.json["timeAdded"].time
-            let seconds: Int64
-            // Of several that match the first decides (`GetMatchingTolerations`).
-            if let match = tolerations.first(where: { $0.tolerates(taint) }) {
-                guard let tolerated = match.tolerationSeconds else { continue }
-                seconds = max(0, tolerated)
-            } else {
-                let isOurs =
-                    taint.key == WellKnownTaint.notReady || taint.key == WellKnownTaint.unreachable
-                seconds = isOurs ? context.configuration.defaultTolerationSeconds : 0
-            }
-            var start = added ?? context.wall
-            // A Pod that comes to a tainted Node has its time, too. One of the future was made
-            // before the clock was set back.
-            if pod.createdAt < context.wall + .minutes(1) { start = max(start, pod.createdAt) }
-            let time = seconds == 0 ? context.wall : start + .seconds(seconds)
-            due = min(due ?? time, time)
-        }
-        return due
-    }
-
-    /// Says why the Pod goes, and that it failed when its kubelet will not say so.
-    private static func mark(
-        _ pod: PodRecord, isLost: Bool, _ context: ControlContext, _ result: inout Reconciliation
-    ) {
-        var status: JSON = .object([:])
-        if pod.pod.condition("DisruptionTarget")?.isTrue != true {
-            var condition = Condition(
-                type: "DisruptionTarget", status: "True", reason: "DeletionByTaintManager",
-                message: "Taint manager: deleting due to NoExecute taint")
-            condition.json["lastTransitionTime"] = .string(context.wall.rfc3339)
-            status["conditions"] = [condition.json]
-        }
-        if isLost, !pod.isFinished { status["phase"] = "Failed" }
-        guard status != .object([:]) else { return }
-        result.propose(
-            .patch(pod.key, ["status": status], subresource: "status"),
-            why: "it is about to be evicted")
-    }
-
-    private static func propose(
-        evictionOf pod: PodRecord, isLost: Bool, _ result: inout Reconciliation
-    ) {
-        result.propose(
-            .delete(pod.key, uid: pod.uid, gracePeriodSeconds: isLost ? 0 : nil),
-            why: isLost
-                ? "its machine does not answer the mesh and it does not tolerate that"
-                : "it does not tolerate a taint of its Node")
-        result.events.append(
-            EventDraft(
-                about: pod.key, uid: pod.uid, reason: "TaintManagerEviction",
-                message: "Marking for deletion Pod \(pod.key.namespace)/\(pod.key.name)",
-                component: "taint-eviction-controller"))
     }
 }

@@ -65,7 +65,8 @@ package enum PodGarbageController: Controller {
         _ result: inout Reconciliation
     ) {
         var grace: Int64? = 0
-        if state.isNumbered(pod), pod.pod.fencedAfter != nil {
+        let isNodeAlive = pod.nodeName.map(state.isMachineAlive) ?? false
+        if state.isFenced(pod) || (state.isNumbered(pod) && isNodeAlive) {
             let wait = state.fenceTime(of: pod, context)
             if let wait, wait > .zero { return result.requeue(after: wait) }
             if wait == nil {

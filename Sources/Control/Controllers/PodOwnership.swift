@@ -64,6 +64,8 @@ enum PodTemplate {
         for name in ["labels", "annotations", "finalizers"] {
             if let value = template["metadata"]?[name] { metadata[name] = value }
         }
+        // A Pod with this annotation may exceed a quota, so a template cannot set it.
+        metadata["annotations"]?[Pod.replacesAnnotation] = JSON?.none
         metadata["ownerReferences"] = [owner.controllerReference]
         return [
             "apiVersion": "v1", "kind": "Pod", "metadata": metadata,

@@ -33,9 +33,9 @@ package enum ReplicationManager: Controller {
 
 /// What ReplicaSets and ReplicationControllers do alike.
 ///
-/// A Pod whose deletion was asked for is no replica, so a failed machine's Pods are replaced in the
-/// step that evicts them. After a refusal one Pod is tried before the rest follow, which is what
-/// Kubernetes' slow start is for; without one all missing Pods are made at once.
+/// A Pod whose deletion was asked for is no replica, and a Pod on a failed Node is one together
+/// with its replacement (``Replica``). After a refusal one Pod is tried before the rest follow,
+/// which is what Kubernetes' slow start is for; without one all missing Pods are made at once.
 private struct Replicas {
     private let resource: Resource
     private let component: String
@@ -49,6 +49,9 @@ private struct Replicas {
         switch change.key.resource {
         case resource: [change.key]
         case .pods: state.keepers(of: change, resource)
+        case .nodes where change.changesNodeReadiness:
+            state.pods(onNode: change.key.name).compactMap { state.owner(of: $0)?.key }
+                .filter { $0.resource == resource }
         default: []
         }
     }
@@ -59,28 +62,40 @@ private struct Replicas {
         PodOwnership.reconcile(
             key, in: state, countsToTheEnd: true, accepts: { !$0.isFinished }
         ) { set, members, result in
-            let active = members.filter(state.isActive)
+            let replicas = Replica.group(members.filter(state.isActive))
             let wanted = set.spec["replicas"]?.integer ?? 1
-            let missing = set.isBeingDeleted ? 0 : wanted - Int64(active.count)
-            if result.proposals.isEmpty {
-                if missing > 0 {
-                    create(missing, of: set, context, &result)
-                } else if missing < 0 {
+            var missing = set.isBeingDeleted ? 0 : wanted - Int64(replicas.count)
+            if result.proposals.isEmpty, !set.isBeingDeleted {
+                if missing < 0 {
                     let surplus = Int(min(-missing, Int64(context.configuration.burstMax)))
-                    delete(surplus, of: active, set, in: state, context, &result)
+                    delete(surplus, of: replicas, set, in: state, context, &result)
+                } else {
+                    let unreplaced = replicas.compactMap { $0.unreplaced(in: state, &result) }
+                    missing += Int64(unreplaced.count)
+                    create(missing, replacing: unreplaced, of: set, context, &result)
+                    let surplus = replicas.flatMap { $0.settle(in: state, context, &result) }
+                    delete(surplus, of: set, &result)
                 }
             }
+            let active = replicas.map { $0.representative(in: state) }
             updateStatus(of: set, members, active, missing: missing, context, &result)
         }
     }
 
+    /// - Parameter originals: the Pods in whose place the first new ones are created.
     private func create(
-        _ missing: Int64, of set: ObjectRecord, _ context: ControlContext,
-        _ result: inout Reconciliation
+        _ missing: Int64, replacing originals: [PodRecord], of set: ObjectRecord,
+        _ context: ControlContext, _ result: inout Reconciliation
     ) {
+        guard missing > 0 else { return }
         let limit = context.refusals > 0 ? 1 : context.configuration.burstMax
-        let document = PodTemplate.pod(of: set)
-        for _ in 0..<Int(min(missing, Int64(limit))) {
+        let template = PodTemplate.pod(of: set)
+        for index in 0..<Int(min(missing, Int64(limit))) {
+            var document = template
+            if index < originals.count {
+                document[path: ["metadata", "annotations", Pod.replacesAnnotation]] =
+                    .string(originals[index].key.name)
+            }
             result.propose(
                 .create(.pods, document), why: "fewer Pods than replicas",
                 event: event(set, "SuccessfulCreate", "Created pod: ", .name),
@@ -89,13 +104,19 @@ private struct Replicas {
     }
 
     private func delete(
-        _ surplus: Int, of active: [PodRecord], _ set: ObjectRecord, in state: ClusterState,
+        _ surplus: Int, of replicas: [Replica], _ set: ObjectRecord, in state: ClusterState,
         _ context: ControlContext, _ result: inout Reconciliation
     ) {
         let related = siblings(of: set, in: state).flatMap { state.pods(controlledBy: $0) }
             .filter(state.isActive)
+        let active = replicas.map { $0.representative(in: state) }
         let ranking = PodRanking(active, among: related, in: state, at: context.wall)
-        for pod in ranking.sorted.prefix(surplus) {
+        let pods = Dictionary(zip(active.map(\.uid), replicas.map(\.pods)), uniquingKeysWith: +)
+        delete(ranking.sorted.prefix(surplus).flatMap { pods[$0.uid] ?? [] }, of: set, &result)
+    }
+
+    private func delete(_ pods: [PodRecord], of set: ObjectRecord, _ result: inout Reconciliation) {
+        for pod in pods {
             result.propose(
                 .delete(pod.key, uid: pod.uid), why: "more Pods than replicas",
                 event: event(set, "SuccessfulDelete", "Deleted pod: \(pod.key.name)"),

@@ -69,7 +69,7 @@ struct AffinityRules {
         _ state: ClusterState, _ change: Int
     ) {
         func means(_ term: AffinityTerms.Term) -> Bool {
-            term.means(other, from: pod.key.namespace, in: state)
+            term.means(other, from: pod.key.namespace, in: state) && !state.isDisplaced(other)
         }
         if !own.required.isEmpty, isSettled(other, state), own.required.allSatisfy(means) {
             for term in own.required { Self.count(term, node, change, in: &friends) }
@@ -98,7 +98,7 @@ struct AffinityRules {
         _ state: ClusterState, _ change: Int
     ) {
         func means(_ term: AffinityTerms.Term) -> Bool {
-            term.means(pod, from: other.key.namespace, in: state)
+            term.means(pod, from: other.key.namespace, in: state) && !state.isDisplaced(other)
         }
         for term in terms.requiredAway where means(term) {
             Self.count(term, node, change, in: &closed)

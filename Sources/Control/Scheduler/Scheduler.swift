@@ -103,9 +103,27 @@ package enum Scheduler: Controller {
                     "Successfully assigned \(key.namespace)/\(key.name) to \(node)"))
             return result
         case .unschedulable(let explain):
+            // Preemption cannot be undone, and the node of the original may yet return.
+            if let wait = reprieve(before: pod, in: state, context), wait > .zero {
+                let room = Room.refused("not eligible while the replaced pod's node may return.")
+                var result = refuse(pod, explain, room, in: state, context)
+                result.requeue(after: wait)
+                return result
+            }
             return refuse(
                 pod, explain, room(for: pod, volumes, explain, in: state), in: state, context)
         }
+    }
+
+    private static func reprieve(
+        before pod: PodRecord, in state: ClusterState, _ context: ControlContext
+    ) -> Span? {
+        guard let name = pod.replaces,
+            let original = state.pod(ObjectKey(.pods, namespace: pod.key.namespace, name: name)),
+            state.isActive(original)
+        else { return nil }
+        // Nil while the node is back and has not posted its status.
+        return state.reprieve(of: original, context) ?? .seconds(1)
     }
 
     private enum Decision {

@@ -23,7 +23,7 @@ struct SpreadRules {
 
         func isCounted(_ other: PodRecord, for pod: PodRecord, in state: ClusterState) -> Bool {
             other.key.namespace == pod.key.namespace && state.isActive(other)
-                && (selector?.matches(other.labels) ?? false)
+                && (selector?.matches(other.labels) ?? false) && !state.isDisplaced(other)
         }
     }
 

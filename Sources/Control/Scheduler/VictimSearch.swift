@@ -37,11 +37,11 @@ struct VictimSearch {
     /// that can, those first whose going would break a budget, the more important before the
     /// less. Pods that leave already do not count.
     mutating func run() -> Outcome {
-        let others = state.pods(onNode: node.name).filter { !$0.isFinished }
-        guard others.contains(where: { $0.priority < pod.priority }) else {
+        guard state.ledger(node.name).hasPods(below: pod.priority) else {
             let reason = "No preemption victims found for incoming pod"
             return .refused([Explain.Refusal(reason, isResolvable: true)])
         }
+        let others = state.pods(onNode: node.name).filter { !$0.isFinished }
         var weaker: [PodRecord] = []
         for other in others {
             if other.priority >= pod.priority {

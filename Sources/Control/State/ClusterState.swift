@@ -49,8 +49,10 @@ package struct ClusterState: Sendable {
     /// Nodes of Pods whose binding was asked for, until it is seen or refused.
     private var assumed: [ObjectKey: (uid: String, node: String)] = [:]
 
-    /// What the mesh says of the machines, by name.
-    private(set) var machines: [String: ControlInput.PeerStatus] = [:]
+    /// What the daemon last told of each machine's liveness, by name.
+    private(set) var machines: [String: (status: ControlInput.PeerStatus, since: Instant)] = [:]
+    /// The operator has set `control.defaultTolerationSeconds`.
+    let isTolerationConfigured: Bool
     /// When lost machines had their last contact, at most.
     private var contacts: [String: Instant] = [:]
     /// The same of machines that nobody has mentioned: those were in contact with no leader since.
@@ -79,12 +81,14 @@ package struct ClusterState: Sendable {
         let value: String
     }
 
-    package init() {}
+    package init(isTolerationConfigured: Bool = false) {
+        self.isTolerationConfigured = isTolerationConfigured
+    }
 
     /// Forgets the objects; what the mesh says stays.
     mutating func reset() {
         let known = machines
-        self = ClusterState()
+        self = ClusterState(isTolerationConfigured: isTolerationConfigured)
         machines = known
     }
 
@@ -92,9 +96,13 @@ package struct ClusterState: Sendable {
 
     mutating func setContact(_ name: String, _ instant: Instant) { contacts[name] = instant }
 
-    mutating func setMachine(_ name: String, _ status: ControlInput.PeerStatus) -> Bool {
-        guard machines[name] != status else { return false }
-        machines[name] = status
+    /// True when the status is a new one.
+    mutating func setMachine(
+        _ name: String, _ status: ControlInput.PeerStatus, since: Instant
+    ) -> Bool {
+        guard machines.updateValue((status, since), forKey: name)?.status != status else {
+            return false
+        }
         if status == .alive { contacts[name] = nil }
         return true
     }
@@ -278,7 +286,7 @@ extension ClusterState {
     /// After which a machine that is lost had no contact with the cluster; nil for one that is
     /// there, and for one of which nobody has said.
     func lastContact(of name: String) -> Instant? {
-        switch machines[name] {
+        switch machines[name]?.status {
         case .alive: nil
         case .failed, .left: contacts[name]
         case nil: leadsSince
@@ -287,12 +295,14 @@ extension ClusterState {
 
     /// Whether the machine of that name is dead, as the mesh says, or its daemon has been away for
     /// too long.
-    package func isMachineLost(_ name: String) -> Bool { machines[name] == .failed }
+    package func isMachineLost(_ name: String) -> Bool { machines[name]?.status == .failed }
 
     /// Whether no daemon answers there, although Pods may run on.
     package func isMachineAway(_ name: String) -> Bool {
-        machines[name].map { $0 != .alive } ?? false
+        machines[name].map { $0.status != .alive } ?? false
     }
+
+    func isMachineAlive(_ name: String) -> Bool { machines[name]?.status == .alive }
 }
 
 extension ClusterState {

@@ -15,6 +15,8 @@ package struct NodeRecord: Sendable, Equatable {
     package let pressureTaints: [String]
     /// The sizes of the images that it has, by each of their names.
     let images: [String: Int64]
+    /// Its daemon has announced a restart, which extends the leases of its Pods.
+    let isRestarting: Bool
 
     /// What Kubernetes' kubelet allows unless told otherwise.
     private static let podsMaxDefault: Int64 = 110
@@ -24,6 +26,7 @@ package struct NodeRecord: Sendable, Equatable {
         name = record.key.name
         labels = record.labels
         taints = node.taints
+        isRestarting = node.restartNotice != nil
         isUnschedulable = node.isUnschedulable
         let quantities = node.allocatable
         allocatable = ResourceVector(quantities)
@@ -48,6 +51,8 @@ package enum WellKnownTaint {
     package static let unschedulable = "node.kubernetes.io/unschedulable"
     /// Put on by people alone.
     static let outOfService = "node.kubernetes.io/out-of-service"
+    /// Those that follow from a Node's conditions, and go by themselves.
+    static let transient: [String] = [notReady, unreachable] + ofConditions.map(\.key)
     package static let ofConditions = [
         (condition: "MemoryPressure", key: "node.kubernetes.io/memory-pressure"),
         (condition: "DiskPressure", key: "node.kubernetes.io/disk-pressure"),

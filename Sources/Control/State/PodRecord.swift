@@ -32,6 +32,11 @@ package final class PodRecord: Sendable {
     package let hasEphemeralClaims: Bool
     /// Its wishes about other Pods, which bear on later Pods too.
     let affinity: AffinityTerms?
+    /// The name of the replica in whose place it was created.
+    let replaces: String?
+    let mobility: Mobility?
+    /// Which of its tolerations look like those that admission adds.
+    let defaultTolerations: DefaultTolerations
 
     /// A port of the machine that a container takes.
     package struct HostPort: Sendable, Hashable {
@@ -61,6 +66,9 @@ package final class PodRecord: Sendable {
         hostPorts = Self.hostPorts(of: pod)
         endpoint = PodEndpoint(pod)
         affinity = AffinityTerms(of: pod)
+        replaces = pod.replaces
+        mobility = pod.mobility
+        defaultTolerations = DefaultTolerations(of: pod)
         claims = ClaimRecord.keys(of: pod)
         hasEphemeralClaims = pod.volumes.contains { $0["ephemeral"] != nil }
         priority = pod.spec["priority"]?.integer ?? 0
@@ -99,6 +107,9 @@ package final class PodRecord: Sendable {
         hostPorts = other.hostPorts
         endpoint = other.endpoint
         affinity = other.affinity
+        replaces = other.replaces
+        mobility = other.mobility
+        defaultTolerations = other.defaultTolerations
         claims = other.claims
         hasEphemeralClaims = other.hasEphemeralClaims
         priority = other.priority
@@ -198,8 +209,12 @@ package struct NodeLedger: Sendable {
     private(set) var hostPorts = TakenPorts()
     /// How many Pods of each controller are here and not being deleted.
     package var countByController: [String: Int] = [:]
+    /// How many Pods that are not finished have each priority.
+    private var countByPriority: [Int64: Int] = [:]
 
     package init() {}
+
+    func hasPods(below priority: Int64) -> Bool { countByPriority.keys.contains { $0 < priority } }
 
     package var isEmpty: Bool { pods.isEmpty }
 
@@ -208,6 +223,7 @@ package struct NodeLedger: Sendable {
         requested = requested + pod.requests
         requestedForScore = requestedForScore + Self.scored(pod.requests)
         runningCount += 1
+        countByPriority[pod.priority, default: 0] += 1
         for port in pod.hostPorts { hostPorts.add(port) }
         if let controller = pod.controllerUID, !pod.isBeingDeleted {
             countByController[controller, default: 0] += 1
@@ -219,6 +235,8 @@ package struct NodeLedger: Sendable {
         requested = requested - pod.requests
         requestedForScore = requestedForScore - Self.scored(pod.requests)
         runningCount -= 1
+        let peers = countByPriority[pod.priority] ?? 0
+        countByPriority[pod.priority] = peers > 1 ? peers - 1 : nil
         for port in pod.hostPorts { hostPorts.remove(port) }
         if let controller = pod.controllerUID, !pod.isBeingDeleted,
             let count = countByController[controller]

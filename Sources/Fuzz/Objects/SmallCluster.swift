@@ -88,7 +88,8 @@ struct SmallCluster: Sendable {
             objectKey(key).flatMap { key in stored(document).map { (key, $0) } }
         }
         turns += [
-            .control(.started), .control(.peerStatus(name, .alive)), .control(.loaded(objects)),
+            .control(.started), .control(.peerStatus(name, .alive, since: .zero)),
+            .control(.loaded(objects)),
             .control(.synced),
         ]
     }
@@ -174,7 +175,7 @@ struct SmallCluster: Sendable {
         case .configureNetwork(let ticket, let podCIDR):
             runtime.podCIDR = IPv4Network(podCIDR)
             turns.append(.kubelet(.finished(ticket, .success(.done))))
-        case .podsEnded, .guardPods, .mark: break
+        case .podsEnded, .guardPods, .mayStop, .podFenced, .mark: break
         }
     }
 

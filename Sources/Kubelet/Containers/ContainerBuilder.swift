@@ -10,6 +10,7 @@ struct ContainerBuilder {
     let sources: PodSources
     /// Nil with the machine's users.
     let users: UserRange?
+    let cgroupPath: String?
 
     private var podSecurity: JSON { pod.spec["securityContext"] ?? [:] }
 
@@ -28,6 +29,7 @@ struct ContainerBuilder {
         result.annotations[PodLabels.gracePeriod] = String(pod.terminationGracePeriodSeconds)
         // In place of whatever the Pod's own annotations say.
         result.annotations[PodLabels.users] = users?.text
+        result.annotations[PodLabels.cgroup] = cgroupPath
         result.cgroup = cgroup
         result.cgroupParent = cgroup?.path ?? ""
         for entry in podSecurity["sysctls"]?.array ?? [] {
@@ -50,7 +52,7 @@ struct ContainerBuilder {
 
     /// Nil leaves it to the runtime.
     var cgroup: CgroupSettings? {
-        configuration.cgroup(ofPod: pod.uid).map { path in
+        cgroupPath.map { path in
             PodResources.cgroup(
                 of: pod, on: machine, path: path, processesMax: configuration.podProcessesMax)
         }

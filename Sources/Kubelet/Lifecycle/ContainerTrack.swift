@@ -223,6 +223,8 @@ struct ContainerInstance: Sendable, Equatable {
     var exitCode: Int32 = 0
     var reason = ""
     var message = ""
+    /// It was killed because the Pod's lease ended.
+    var isFenced = false
     /// What decides for an init container: where memory ran out, it has failed whatever the
     /// process says (`isInitContainerFailed`).
     var initialExitCode: Int32 { exitCode == 0 && reason == "OOMKilled" ? 137 : exitCode }

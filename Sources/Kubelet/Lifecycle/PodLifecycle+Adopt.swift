@@ -231,8 +231,10 @@ extension PodLifecycle {
     ) {
         if sandbox.phase == .none {
             // One that an earlier daemon asked for may have users that are another Pod's by now.
-            let newest = sandboxes.filter { $0.isReady && $0.users == turn.users }
-                .max { $0.attempt < $1.attempt }
+            // And the guard would miss one in another cgroup.
+            let newest = sandboxes.filter {
+                $0.isReady && $0.users == turn.users && turn.configuration.cgroup(of: $0) == cgroup
+            }.max { $0.attempt < $1.attempt }
             guard let newest, stage == .active else { return }
             turn.marks.append("sandbox adopted after a lost answer")
             sandbox.phase = .ready

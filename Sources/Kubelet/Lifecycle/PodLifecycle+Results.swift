@@ -456,6 +456,7 @@ extension ContainerTrack {
         let end = Instant(nanoseconds: turn.instant.nanoseconds &- age.nanoseconds)
         ended.endedAt = min(turn.instant, max(end, ended.runningSince ?? end))
         instance = ended
+        if let lapse = turn.lapse { noteFencing(during: lapse) }
         stop = nil
         isPostStartPending = false
         postStartUntil = nil

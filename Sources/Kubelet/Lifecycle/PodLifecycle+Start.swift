@@ -203,6 +203,7 @@ extension PodLifecycle {
         sandbox.retry = Retry()
         // A Pod that has ended, or is to end, gets no other one.
         guard stage == .active, outcome == nil, !pod.isFinished, !pod.isBeingDeleted else { return }
+        guard turn.lapse == nil else { return }
         turn.note("SandboxChanged", "Pod sandbox changed, it will be killed and re-created.")
     }
 

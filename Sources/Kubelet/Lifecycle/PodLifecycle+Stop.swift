@@ -69,7 +69,7 @@ extension PodLifecycle {
         send(
             .releaseVolumes,
             .removePodDirectory(
-                path: paths.directory, cgroup: turn.configuration.cgroup(ofPod: uid)), &turn)
+                path: paths.directory, cgroups: turn.configuration.cgroups(ofPod: uid)), &turn)
     }
 
     // MARK: Deletion
@@ -114,7 +114,7 @@ extension PodLifecycle {
                     .removeDirectory,
                     .removePodDirectory(
                         path: paths.directory, logDirectory: paths.logDirectory,
-                        cgroup: turn.configuration.cgroup(ofPod: uid)), &turn)
+                        cgroups: turn.configuration.cgroups(ofPod: uid)), &turn)
                 break
             }
             stage = .removed

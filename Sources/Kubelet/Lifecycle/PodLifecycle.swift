@@ -37,6 +37,8 @@ struct PodLifecycle: Sendable {
     /// The machine's own address, for Pods with its network.
     let hostAddress: String
     var pod: Pod
+    /// Holds all its processes; nil leaves that to the runtime.
+    var cgroup: String?
     /// False once its source, the API or for a static Pod the manifests, has it no more.
     var isInAPI: Bool
     /// It comes from this machine's own manifests, and nothing but them ends it.
@@ -76,6 +78,7 @@ struct PodLifecycle: Sendable {
     var isDirectoryRemoved = false
     var report = StatusReport()
     var resize = ResizeTrack()
+    var fencing = FencingReport()
     /// The phase as last worked out.
     var lastPhase = "Pending"
 
@@ -89,6 +92,7 @@ struct PodLifecycle: Sendable {
         self.isInAPI = isInAPI
         self.isStatic = isStatic
         needs = PodNeeds(pod)
+        cgroup = configuration.cgroup(ofPod: pod.uid, PodResources.qualityOfService(pod))
         hostAddress = configuration.hostAddress
         resize = ResizeTrack(granted: pod.spec["resources"])
         paths = PodPaths(
@@ -245,7 +249,7 @@ struct PodLifecycle: Sendable {
     func builder(_ turn: PodTurn) -> ContainerBuilder {
         ContainerBuilder(
             pod: grantedPod, configuration: turn.configuration, paths: paths,
-            machine: turn.machine, sources: turn.sources, users: turn.users)
+            machine: turn.machine, sources: turn.sources, users: turn.users, cgroupPath: cgroup)
     }
 
     private mutating func clearStrays(_ turn: inout PodTurn) {

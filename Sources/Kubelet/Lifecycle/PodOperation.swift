@@ -94,6 +94,8 @@ struct PodTurn {
     let machine: MachineFacts
     let sources: PodSources
     let lease: PodLease
+    /// The Pod's current or recent time without a lease.
+    var lapse: ClosedRange<Instant>?
     /// Pods that need the runtime's network can be given it.
     var isNetworkReady = true
     /// The machine's Node, as far as the API has told of it.

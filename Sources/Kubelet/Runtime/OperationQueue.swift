@@ -35,10 +35,12 @@ struct OperationQueue: Sendable {
     }
 
     /// Hands out what may run now, in the order of arrival.
-    mutating func start(_ limits: KubeletLimits, _ perform: (Ticket, RuntimeRequest) -> Void) {
+    mutating func start(
+        _ limits: KubeletLimits, sandboxesMax: Int, _ perform: (Ticket, RuntimeRequest) -> Void
+    ) {
         Self.start(&pulls, limits.parallelPullsMax, perform)
         Self.start(&others, limits.operationsInFlightMax, perform)
-        Self.start(&sandboxes, limits.sandboxesInFlightMax, perform)
+        Self.start(&sandboxes, sandboxesMax, perform)
     }
 
     private static func start(

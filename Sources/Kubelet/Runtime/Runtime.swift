@@ -67,8 +67,10 @@ package enum RuntimeRequest: Sendable, Equatable {
     /// Makes folders and files of a Pod, in order → `.done`.
     case prepare([PreparationStep])
     /// Unmounts what is mounted below a folder and removes it; when given, also the log directory
-    /// and the cgroup of the Pod whose folder it is → `.done`.
-    case removePodDirectory(path: String, logDirectory: String? = nil, cgroup: String? = nil)
+    /// and the cgroups of the Pod whose folder it is → `.done`.
+    case removePodDirectory(path: String, logDirectory: String? = nil, cgroups: [String] = [])
+    /// Creates these cgroups, in order, and sets their limits → `.done`.
+    case configureCgroups([CgroupSettings])
     /// Sets logs aside that have grown beyond `bytesMax`, has the runtime write to new ones, and
     /// removes the oldest beyond `filesMax` of a container. One that is missing is begun again →
     /// `.done`.

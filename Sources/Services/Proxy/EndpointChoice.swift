@@ -8,6 +8,8 @@ struct EndpointChoice {
     var machine: MachineName
     /// The zone of each Node that has one, by the Node's name.
     var zones: [String: String]
+    /// Nodes that gossip suspects or has declared failed.
+    var silentNodes: Set<MachineName>
 
     /// Endpoints on this machine only, as the traffic policy `Local` wants it.
     func local(_ endpoints: [ServiceEndpoint]) -> [ServiceEndpoint] {
@@ -21,8 +23,12 @@ struct EndpointChoice {
     func anywhere(
         _ endpoints: [ServiceEndpoint], _ distribution: ServiceAssignment.Distribution
     ) -> [ServiceEndpoint] {
-        let ready = endpoints.filter(\.isReady)
+        var ready = endpoints.filter(\.isReady)
         guard !ready.isEmpty else { return endpoints }
+        if !silentNodes.isEmpty {
+            let responsive = ready.filter { !($0.node.map(silentNodes.contains) ?? false) }
+            if !responsive.isEmpty { ready = responsive }
+        }
         guard distribution != .even || ready.contains(where: \.isManual) else { return ready }
         let hints = ready.map { self.hints(of: $0, distribution) }
         func meant(for place: String?, _ places: [[String]]) -> [ServiceEndpoint]? {

@@ -22,6 +22,7 @@ package struct ServiceProxy: Sendable {
     /// What the assignment table says of Pods that Services select.
     private var pods: [AssignmentKey: AssignmentValue] = [:]
     private var zones: [String: String] = [:]
+    private var silentNodes: Set<MachineName> = []
 
     package init(configuration: Configuration, machine: MachineName) {
         self.configuration = configuration
@@ -60,6 +61,12 @@ package struct ServiceProxy: Sendable {
         let old = zones[name]
         zones[name] = zone
         return old != zone
+    }
+
+    /// New connections avoid the endpoints of a silent node while a Service has others. This needs
+    /// neither a verdict nor a quorum. True when the rules may have changed by it.
+    package mutating func setSilent(_ isSilent: Bool, node: MachineName) -> Bool {
+        isSilent ? silentNodes.insert(node).inserted : silentNodes.remove(node) != nil
     }
 
     package var rules: ProxyRules {
@@ -105,7 +112,7 @@ package struct ServiceProxy: Sendable {
 
     /// Every port of every Service with an address, in a fixed order.
     private func proxiedPorts(_ selected: Selection) -> [ProxiedPort] {
-        let choice = EndpointChoice(machine: machine, zones: zones)
+        let choice = EndpointChoice(machine: machine, zones: zones, silentNodes: silentNodes)
         var claims = AddressClaims()
         return services.keys.sorted().flatMap { key -> [ProxiedPort] in
             guard let service = services[key], service.isProxied, let address = service.clusterIP,

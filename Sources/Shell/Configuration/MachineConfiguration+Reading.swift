@@ -48,8 +48,26 @@ extension MachineConfiguration {
         try reader.check(
             "logLevel", ["error", "warning", "info", "debug"].contains(logLevel),
             "must be error, warning, info or debug")
+        niceness = try reader.integer("niceness", or: niceness, in: -20...19)
+        try readFailureDetection(reader)
         try readSections(reader)
         try reader.finish()
+    }
+
+    /// The profile sets defaults; the fields of the sections still override them.
+    private mutating func readFailureDetection(
+        _ reader: ConfigurationReader
+    ) throws(ConfigurationError) {
+        let profile = try reader.string("failureDetection", or: "fast")
+        try reader.check(
+            "failureDetection", ["fast", "patient"].contains(profile), "must be fast or patient")
+        guard profile == "patient" else { return }
+        mesh.probeIntervalMilliseconds = 1_000
+        mesh.probeTimeoutMilliseconds = 500
+        mesh.suspicionMilliseconds = 5_000
+        raft.heartbeatIntervalMilliseconds = 250
+        raft.electionTimeoutMilliseconds = 2_500
+        fencing.marginMilliseconds = 3_000
     }
 
     private mutating func readSections(
@@ -70,6 +88,8 @@ extension MachineConfiguration {
                 "probeIntervalMilliseconds", or: mesh.probeIntervalMilliseconds, in: 20...60_000)
             mesh.probeTimeoutMilliseconds = try section.integer(
                 "probeTimeoutMilliseconds", or: mesh.probeTimeoutMilliseconds, in: 10...30_000)
+            mesh.suspicionMilliseconds = try section.integer(
+                "suspicionMilliseconds", or: mesh.suspicionMilliseconds, in: 100...600_000)
         }
         try readRaft(reader)
         try reader.section("dns") { section throws(ConfigurationError) in
@@ -97,8 +117,8 @@ extension MachineConfiguration {
             try readStaticPods(section)
         }
         try reader.section("control") { section throws(ConfigurationError) in
-            control.defaultTolerationSeconds = try section.integer(
-                "defaultTolerationSeconds", or: control.defaultTolerationSeconds, in: 0...86_400)
+            let seconds = try section.integer("defaultTolerationSeconds", or: -1, in: 0...86_400)
+            control.defaultTolerationSeconds = seconds < 0 ? nil : seconds
             control.terminatedPods = try section.integer(
                 "terminatedPods", or: control.terminatedPods, in: 0...10_000_000)
         }

@@ -23,13 +23,14 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var audit = Audit()
     /// `error`, `warning`, `info` or `debug`.
     package var logLevel = "info"
+    /// The daemon's nice value; 0 leaves it as it was started.
+    package var niceness = -10
 
     package struct API: Sendable, Equatable {
         /// The HTTPS port of the Kubernetes API.
         package var port = 6443
-        /// An address that moves to whichever machine leads the log, so that one address serves
-        /// clients whatever machine dies; empty for none. Equal on all machines, free in their
-        /// network segment.
+        /// An address that moves when its holder fails, so that one address serves clients whatever
+        /// machine dies; empty for none. Equal on all machines, free in their network segment.
         package var virtualAddress = ""
     }
 
@@ -51,6 +52,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var probeIntervalMilliseconds = 200
         /// How long a probe waits for its acknowledgement before it is sent through others.
         package var probeTimeoutMilliseconds = 100
+        /// How long a node that missed a probe is suspected, at least, before it counts as failed.
+        package var suspicionMilliseconds = 600
     }
 
     package struct Raft: Sendable, Equatable {
@@ -149,7 +152,8 @@ package struct MachineConfiguration: Sendable, Equatable {
 
     package struct Control: Sendable, Equatable {
         /// How long a Pod without a toleration of its own stays bound to a machine that failed.
-        package var defaultTolerationSeconds = 0
+        /// Nil is 300 s, with replicas replaced at once.
+        package var defaultTolerationSeconds: Int?
         /// How many Pods that have ended stay (`terminated-pod-gc-threshold`); 0 for all.
         package var terminatedPods = 12_500
     }

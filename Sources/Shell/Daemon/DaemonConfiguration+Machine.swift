@@ -19,6 +19,7 @@ extension DaemonConfiguration {
         var gossip = GossipConfiguration()
         gossip.probeInterval = .milliseconds(Int64(machine.mesh.probeIntervalMilliseconds))
         gossip.probeTimeout = .milliseconds(Int64(machine.mesh.probeTimeoutMilliseconds))
+        gossip.suspicionMin = .milliseconds(Int64(machine.mesh.suspicionMilliseconds))
         var raft = RaftConfiguration(name: machine.name)
         raft.heartbeatInterval = .milliseconds(Int64(machine.raft.heartbeatIntervalMilliseconds))
         raft.electionTimeoutMin = .milliseconds(Int64(machine.raft.electionTimeoutMilliseconds))
@@ -31,7 +32,7 @@ extension DaemonConfiguration {
         fencing.clockDriftMaxPercent = machine.raft.clockDriftMaxPercent
         var kubelet = Self.kubelet(machine)
         kubelet.fencing = fencing
-        let toleration = Int64(machine.control.defaultTolerationSeconds)
+        let toleration = machine.control.defaultTolerationSeconds.map { Int64($0) }
         var control = ControlConfiguration(
             clusterCIDR: pods, serviceCIDR: services, authorityPEM: identity.trustedPEM,
             apiPort: machine.api.port, defaultTolerationSeconds: toleration,

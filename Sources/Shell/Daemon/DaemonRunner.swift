@@ -18,8 +18,8 @@ package struct DaemonRunner: Sendable {
 
     package init(configuration: MachineConfiguration) { self.configuration = configuration }
 
-    /// How long the goodbye may take before the process ends anyway.
-    private static let leaveTimeout = TimeAmount.seconds(2)
+    /// How long the restart notice and the goodbye may take before the process ends anyway.
+    private static let leaveTimeout = TimeAmount.seconds(4)
     /// How often the runtime is asked whether it is ready.
     private static let readinessPeriod = Duration.seconds(5)
     private static let readinessRetry = Duration.milliseconds(50)
@@ -32,6 +32,7 @@ package struct DaemonRunner: Sendable {
     package func run() async throws(ShellError) {
         let logger = makeLogger()
         FileLimit.raise()
+        ProcessPriority.raise(niceness: configuration.niceness, logger)
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         let identity = try directory.read()
         guard identity.machine == configuration.name.text else {
@@ -251,6 +252,7 @@ package struct DaemonRunner: Sendable {
     ) async {
         let seeds = identity.gossipSeeds(knowing: shell.peersFile.read())
         await shell.learn(seeds)
+        shell.deliver(.kubelet(.guardInherited(await shell.podGuard.inheritedEnds)))
         shell.deliver(.start(seeds: seeds))
         guard let bootstrap = identity.bootstrap else { return }
         shell.deliver(.bootstrap(bootstrap.map(\.operation)))

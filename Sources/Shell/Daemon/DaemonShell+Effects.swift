@@ -75,6 +75,7 @@ extension DaemonShell {
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)
         case .guardPods(let pods): podGuard.watch(pods)
+        case .podFenced(let pod): logFencing(of: pod)
         case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
         case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
         case .setRoutes(let routes): network.setRoutes(routes)
@@ -84,6 +85,14 @@ extension DaemonShell {
         case .zoneChanged: zone.withLockedValue { $0 = core.zone }
         case .mark(let text): logger.debug("\(text)")
         }
+    }
+
+    private func logFencing(of pod: ObjectKey) {
+        logger.warning(
+            """
+            Pod \(pod.namespace)/\(pod.name) was fenced: this node could not renew its lease with \
+            the cluster, and a replacement may start on another node
+            """)
     }
 
     private func configureNetwork(_ ticket: Ticket, _ podCIDR: String) {

@@ -73,6 +73,7 @@ actor DaemonShell {
     /// Inputs of this turn of the loop; one step takes them all.
     private var inbox: [DaemonInput] = []
     private var isTurnDue = false
+    private var pacer = TurnPacer()
     /// What other threads hand in.
     private nonisolated let mail = NIOLockedValueBox<[Mail]>([])
     /// What the watches are told in this turn.
@@ -190,7 +191,13 @@ actor DaemonShell {
         inbox.append(input)
         guard !isTurnDue else { return }
         isTurnDue = true
-        eventLoop.execute { self.assumeIsolated { $0.turn() } }
+        if let delay = pacer.takeDelay(at: .now) {
+            eventLoop.scheduleTask(in: .nanoseconds(delay.nanoseconds)) {
+                self.assumeIsolated { $0.turn() }
+            }
+        } else {
+            eventLoop.execute { self.assumeIsolated { $0.turn() } }
+        }
     }
 
     private func turn() {
@@ -210,6 +217,7 @@ actor DaemonShell {
         core.settle(at: now, into: &outbox)
         performEffects()
         arm(at: now)
+        pacer.noteTurn(from: now, to: .now)
     }
 
     private func performEffects() {

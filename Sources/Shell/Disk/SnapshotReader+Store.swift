@@ -1,12 +1,12 @@
 import Base
 import Dispatch
-import Raft
+package import Raft
 package import Store
 import Synchronization
 
 extension SnapshotReader {
     /// What Raft knows of the snapshot.
-    func raftMetadata() throws(ShellError) -> RaftSnapshotMetadata {
+    package func raftMetadata() throws(ShellError) -> RaftSnapshotMetadata {
         do throws(DecodeError) {
             guard case .snapshot(let metadata) = try RaftRecord(decoding: metadata) else {
                 throw DecodeError(expected: "a snapshot's metadata", offset: 0)

@@ -20,6 +20,16 @@ struct PodGuard {
         self.logger = logger
     }
 
+    /// When the guard ends which Pods, by UID, as an earlier daemon has told it.
+    var inheritedEnds: [String: Instant] {
+        var ends: [String: Instant] = [:]
+        for order in file.read() ?? [] {
+            guard let name = order.cgroup.split(separator: "/").last else { continue }
+            ends[String(name.trimmingPrefix("pod"))] = order.end
+        }
+        return ends
+    }
+
     mutating func watch(_ pods: [GuardedPod]) {
         do throws(ShellError) {
             if !hasFolder { hasFolder = mkdir(GuardFile.folder, 0o755) == 0 || errno == EEXIST }

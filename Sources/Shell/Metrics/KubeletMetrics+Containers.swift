@@ -43,7 +43,7 @@ extension KubeletMetrics {
         let id = reading.status["containerID"]?.string?.split(separator: "/").last ?? ""
         return (
             [("container", reading.name)] + more + [
-                ("id", "/kubepods/pod\(reading.pod.uid)/\(id)"),
+                ("id", "\(cgroups[reading.pod.uid] ?? "")/\(id)"),
                 ("image", reading.status["image"]?.string ?? ""), ("name", String(id)),
                 ("namespace", reading.pod.namespace), ("pod", reading.pod.name),
             ], timed(value)
@@ -111,7 +111,7 @@ extension KubeletMetrics {
         for interface in statistics.interfaces { interfaces.append(([("id", "/")], interface)) }
         for pod in pods where !pod.usesHostNetwork {
             let labels: MetricsText.Labels = [
-                ("id", "/kubepods/pod\(pod.uid)"), ("namespace", pod.namespace), ("pod", pod.name),
+                ("id", cgroups[pod.uid] ?? ""), ("namespace", pod.namespace), ("pod", pod.name),
             ]
             for interface in statistics.podInterfaces[pod.uid] ?? [] {
                 interfaces.append((labels, interface))

@@ -10,17 +10,20 @@ package struct KubeletMetrics {
     private let node: String
     let statistics: MachineStatistics?
     let pods: [Pod]
+    /// By the UIDs of the Pods.
+    let cgroups: [String: String]
     private let counts: [(uid: String, container: String, kind: String, ProbeCounts)]
     private let terminations: TerminationCounts
 
     package init(
-        node: String, statistics: MachineStatistics?, pods: [Pod],
+        node: String, statistics: MachineStatistics?, pods: [Pod], cgroups: [String: String],
         counts: [(uid: String, container: String, kind: String, ProbeCounts)],
         terminations: TerminationCounts = TerminationCounts()
     ) {
         self.node = node
         self.statistics = statistics
         self.pods = pods
+        self.cgroups = cgroups
         self.counts = counts
         self.terminations = terminations
     }
@@ -219,7 +222,7 @@ extension KubeletMetrics {
     init(_ core: DaemonCore) {
         self.init(
             node: core.configuration.name.text, statistics: core.machineStatistics,
-            pods: core.ownPods.map(Pod.init), counts: core.probeCounts,
+            pods: core.ownPods.map(Pod.init), cgroups: core.podCgroups, counts: core.probeCounts,
             terminations: core.terminations)
     }
 }

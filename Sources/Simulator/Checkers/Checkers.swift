@@ -10,6 +10,7 @@ struct Checkers {
     private var detection = DetectionChecker()
     var refusals = RefusalChecker()
     var restarts = RestartChecker()
+    var outages = OutageChecker()
     /// Steps of each machine, by number, since its core's invariants were looked at.
     private var sinceInvariants: [Int] = []
     private var stepsSeen = 0

@@ -16,7 +16,7 @@ package struct Convergence {
     package init(_ world: World) { self.world = world }
 
     package func pending() -> String? {
-        raft ?? mesh ?? identities ?? stores ?? applications ?? clients
+        raft ?? mesh ?? virtualAddress ?? identities ?? stores ?? applications ?? clients
     }
 
     /// What the cluster runs.
@@ -55,6 +55,11 @@ package struct Convergence {
             }
         }
         return nil
+    }
+
+    private var virtualAddress: String? {
+        let holders = world.virtualAddressHolders
+        return holders.count == 1 ? nil : "\(holders.count) machines hold the virtual address"
     }
 
     /// Nothing is left of machines that were removed, and one authority follows the other.
@@ -114,10 +119,17 @@ package struct Convergence {
 
     /// Whether every Deployment and StatefulSet has the Pods it wants, each with live containers on
     /// a machine that runs.
-    package func workloads() -> String? {
-        let pods = objects(.pods).map(Pod.init)
+    ///
+    /// - Parameter duringFailover: a Pod that is not Ready and has a replacement does not count.
+    package func workloads(named only: String? = nil, duringFailover: Bool = false) -> String? {
+        var pods = objects(.pods).map(Pod.init)
+        if duringFailover {
+            let replaced = Set(pods.compactMap(\.replaces))
+            pods.removeAll { !$0.isReady && replaced.contains($0.name) }
+        }
         for workload in objects(.deployments) + objects(.statefulSets) {
             let name = workload["metadata"]?["name"]?.string ?? ""
+            guard name == only ?? name else { continue }
             let namespace = workload["metadata"]?["namespace"]?.string ?? ""
             let wanted = Int(workload["spec"]?["replicas"]?.integer ?? 1)
             let mine = pods.filter {

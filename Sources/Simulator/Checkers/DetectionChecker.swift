@@ -13,6 +13,8 @@ struct DetectionChecker {
         var since: Instant
         /// The worst local health since then (Lifeguard IV-A): it stretches all times.
         var healthMax: Int
+        /// The most by which false verdicts have stretched the other's suspicions since then.
+        var suspicionFactorMax: Int64 = 1
     }
 
     private var lastRan: [Instant] = []
@@ -33,6 +35,7 @@ struct DetectionChecker {
     private static let calmInterval = Span.seconds(1)
     /// For wake-ups of the worst clock and a look that comes late.
     private static let margin = Span.milliseconds(500)
+    private static let suspicionLookBack = Span.seconds(-30)
 
     /// A machine has just taken a step.
     mutating func noteStep(_ machine: VirtualMachine, at now: Instant) {
@@ -102,11 +105,20 @@ struct DetectionChecker {
         beliefs[observer.number][other.number] = belief
         guard !other.isRunning else { return nil }
         isInDoubt = true
+        let local = observer.clock.local(at: now)
+        // The level may have decayed once since the suspicion began.
+        let factor = observer.core?.inspect {
+            $0.gossip.suspicionFactor(of: other.name, at: local + Self.suspicionLookBack)
+        }
+        belief.suspicionFactorMax = max(belief.suspicionFactorMax, factor ?? 1)
+        beliefs[observer.number][other.number] = belief
         let start = max(
             belief.since, max(lastRan[other.number], lastIdle[observer.number]))
-        let worst = belief.healthMax
+        let (worst, stretch) = (belief.healthMax, belief.suspicionFactorMax)
         let known = observer.core?.inspect {
-            Self.bound($0.gossip.configuration, members: $0.gossip.liveCount, health: worst)
+            var configuration = $0.gossip.configuration
+            configuration.suspicionMin = configuration.suspicionMin * stretch
+            return Self.bound(configuration, members: $0.gossip.liveCount, health: worst)
         }
         guard let bound = known, now - start > bound + Self.margin else { return nil }
         return "\(observer.name) still believes \(other.name) to be alive, which has not run for "

@@ -78,6 +78,7 @@ enum TraceDigest {
         case .setPolicyRules(let rules): digest.mix(rules.script(replacing: nil))
         case .guardPods(let pods):
             for pod in pods { digest.mix(pod.uid) }
+        case .podFenced(let pod): digest.mix(pod.name)
         case .holdVirtualAddress(let holds): digest.mix(holds ? 1 : 0)
         case .mark(let text): digest.mix(text)
         case .identityAnswered(let ticket, let error):
@@ -102,7 +103,7 @@ enum TraceDigest {
         case .imageStatus(let image), .pullImage(let image, _): digest.mix(image)
         case .listState, .execSync, .httpGet, .tcpConnect, .prepare, .removePodDirectory,
             .readTail, .grpcHealth, .listImages, .statistics, .rotateLogs, .readVolumeFile,
-            .mountImage:
+            .mountImage, .configureCgroups:
             digest.mix(2)
         }
     }

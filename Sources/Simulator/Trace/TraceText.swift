@@ -113,6 +113,7 @@ enum TraceText {
         case .runtime(let ticket, let request): "runtime \(ticket.number): \(brief(request))"
         case .issuePodToken(let ticket, _): "pod token \(ticket.number)"
         case .guardPods(let pods): "guard \(pods.count) Pods"
+        case .podFenced(let pod): "fenced \(pod.name)"
         case .configureNetwork(_, let podCIDR): "network \(podCIDR)"
         case .setRoutes(let routes): "\(routes.count) routes"
         case .setProxyRules(let rules): "proxy rules, \(rules.script.utf8.count) B"

@@ -50,6 +50,8 @@ final class VirtualMachine {
     /// with the power.
     var guarded: [GuardedPod] = []
     var guardArmedAt: Instant?
+    /// Its daemon has taken `api.virtualAddress`.
+    var holdsVirtualAddress = false
     /// What judges the connections of its Pods; the kernel keeps it until the power is cut.
     private(set) var policyRules = PolicyRules()
     /// How late the guard is.

@@ -202,7 +202,8 @@ package struct VirtualRuntime: Sendable {
         case .removePodDirectory(_, let logDirectory?, _):
             logFolders.remove(Self.logFolder(logDirectory))
             return .success(.done)
-        case .tcpConnect, .removePodDirectory, .rotateLogs, .mountImage: return .success(.done)
+        case .tcpConnect, .removePodDirectory, .rotateLogs, .mountImage, .configureCgroups:
+            return .success(.done)
         case .readTail, .readVolumeFile: return .failure(RuntimeError(.notFound, "no such file"))
         }
     }
@@ -329,7 +330,7 @@ package struct VirtualRuntime: Sendable {
             true
         case .imageStatus, .containerStatus, .listState, .execSync, .httpGet, .tcpConnect,
             .grpcHealth, .readTail, .listImages, .removeImage, .statistics,
-            .rotateLogs, .readVolumeFile:
+            .rotateLogs, .readVolumeFile, .configureCgroups:
             false
         }
     }

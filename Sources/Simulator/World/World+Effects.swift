@@ -72,10 +72,10 @@ extension World {
         case .runtime(let ticket, let request): begin(request, ticket, on: machine)
         case .guardPods(let pods): guardPods(pods, on: machine)
         case .issuePodToken(let ticket, let issue): sign(issue, ticket, on: machine)
-        case .configureNetwork(let ticket, let podCIDR):
-            configureNetwork(podCIDR, ticket, of: machine)
+        case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
-        case .setRoutes, .setProxyRules, .holdVirtualAddress, .zoneChanged, .trustChanged: break
+        case .setRoutes, .setProxyRules, .zoneChanged, .trustChanged, .podFenced: break
+        case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1
         }
     }

@@ -30,6 +30,11 @@ extension World {
         machines.flatMap { $0.runtime.containersInOrder }.filter(\.isLive).map(\.state.id).sorted()
     }
 
+    /// The machines whose daemons hold the API's virtual address.
+    package var virtualAddressHolders: [Int] {
+        machines.filter(\.holdsVirtualAddress).map(\.number)
+    }
+
     package func restartDaemon(_ number: Int) { startDaemon(machines[number]) }
 
     /// Which machine is meant now; nil when there is none such.
@@ -50,6 +55,7 @@ extension World {
 
     /// Makes a fault happen now, and schedules its end.
     package func hit(_ fault: Fault) {
+        if !fault.isPartOfOutage { checkers.outages.noteTrouble(at: now) }
         switch fault {
         case .crash, .crashAfterEffects, .endDaemon, .powerCutOfAll, .pause, .slow, .jumpClock,
             .endContainer:

@@ -45,6 +45,8 @@ extension World {
         let peers = machine.peers.keys.sorted().compactMap { machine.peers[$0] }
         var seeds = peers + machine.seeds.filter { machine.peers[$0.name] == nil }
         if seeds.isEmpty, machine.number != 0 { seeds = [seed(machines[0])] }
+        let ends = Dictionary(machine.guarded.map { ($0.uid, $0.end) }, uniquingKeysWith: min)
+        give(.kubelet(.guardInherited(ends)), to: machine)
         give(.start(seeds: seeds), to: machine)
         if machine.number == 0 { give(.bootstrap(firstDocuments), to: machine) }
         let ready = now + machine.random.span(from: .milliseconds(30), to: plan.runtime.bootMax)
@@ -90,6 +92,8 @@ extension World {
     }
 
     private func stop(_ machine: VirtualMachine) {
+        checkers.outages.noteTrouble(at: now)
+        machine.holdsVirtualAddress = false
         machine.core = nil
         machine.isUp = false
         machine.life += 1
@@ -104,6 +108,7 @@ extension World {
     }
 
     package func isolate(_ number: Int, isDeafOnly: Bool = false) {
+        beginOutage(of: number)
         trace.note(
             isDeafOnly ? "hears nobody" : "is cut off", machines[number].name.text, at: now)
         for other in machines.indices where other != number {
@@ -113,6 +118,7 @@ extension World {
     }
 
     package func heal(_ number: Int) {
+        checkers.outages.noteEnd(of: number, at: now)
         trace.note("is reached again", machines[number].name.text, at: now)
         for other in machines.indices where other != number {
             network.heal(other, number, at: now, into: &queue)

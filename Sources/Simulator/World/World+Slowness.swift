@@ -4,6 +4,7 @@ import Base
 extension World {
     package func pause(_ number: Int) {
         guard machines[number].isRunning else { return }
+        beginOutage(of: number)
         trace.note("is paused", machines[number].name.text, at: now)
         machines[number].isPaused = true
     }
@@ -12,6 +13,7 @@ extension World {
     package func resume(_ number: Int) {
         let machine = machines[number]
         guard machine.isPaused else { return }
+        checkers.outages.noteEnd(of: number, at: now)
         trace.note("goes on", machine.name.text, at: now)
         machine.isPaused = false
         let backlog = machine.backlog

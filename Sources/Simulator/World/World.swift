@@ -247,6 +247,7 @@ package final class World {
         guard machine.isUp else { return }
         arm(machine)
         if machine.hasSaidGoodbye { return finishGoodbye(machine) }
+        if checkers.outages.isDue(at: now) { checkOutage() }
         if let rule = checkers.afterStep(machine, glance, of: machines, at: now) { fail(rule) }
     }
 

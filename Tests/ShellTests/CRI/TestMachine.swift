@@ -129,7 +129,7 @@ struct TestPod {
         let path = "\(machine.folder)/pods/\(sandbox.podUID)"
         _ = try await client.perform(
             .removePodDirectory(
-                path: path, logDirectory: sandbox.logDirectory, cgroup: sandbox.cgroupParent)
+                path: path, logDirectory: sandbox.logDirectory, cgroups: [sandbox.cgroupParent])
         ).get()
     }
 }

@@ -123,7 +123,7 @@ package final class RuntimeClient: Sendable {
             .build
         case .execSync(_, _, let timeout): timeout > longestCommand ? .wait : .command
         case .stopSandbox, .stopContainer, .signalContainer, .httpGet, .tcpConnect, .grpcHealth,
-            .prepare, .removePodDirectory, .mountImage:
+            .prepare, .removePodDirectory, .mountImage, .configureCgroups:
             .wait
         case .pullImage: .pull
         }
@@ -181,8 +181,10 @@ package final class RuntimeClient: Sendable {
                 podRoot: podRoot, folders: folders, groups: groups, claims: claims, options)
         case .prepare(let steps):
             try await onThreadOfItsOwn { try PodFiles.prepare(steps) }
-        case .removePodDirectory(let path, let logDirectory, let cgroup):
-            try await removePodDirectory(path, logDirectory: logDirectory, cgroup: cgroup)
+        case .removePodDirectory(let path, let logDirectory, let cgroups):
+            try await removePodDirectory(path, logDirectory: logDirectory, cgroups: cgroups)
+        case .configureCgroups(let groups):
+            try await onBlockingThread { try groups.forEach(CgroupFolders.make) }
         case .rotateLogs(let logs, let bytesMax, let filesMax):
             try await rotate(logs, bytesMax: bytesMax, filesMax: filesMax, options)
         case .readVolumeFile(let volume, let path, let limit):
@@ -202,11 +204,11 @@ package final class RuntimeClient: Sendable {
     }
 
     private func removePodDirectory(
-        _ path: String, logDirectory: String?, cgroup: String?
+        _ path: String, logDirectory: String?, cgroups: [String]
     ) async throws {
         try await onThreadOfItsOwn { [self] in
             ImageMounts(endpoint: endpoint).removeAll(of: path)
-            if let cgroup, try CgroupFolders.removeIfEmpty(cgroup) {
+            for cgroup in cgroups where try CgroupFolders.removeIfEmpty(cgroup) {
                 watchGroup(cgroup, isGone: true)
             }
             try PodFiles.removePodDirectory(path, logDirectory: logDirectory)

@@ -1,0 +1,85 @@
+import Base
+import JSON
+import Objects
+
+/// What a Node that is unreachable or not ready means for its Pods.
+extension ClusterState {
+    /// The `not-ready` or `unreachable` taint that evicts from the Pod's Node, if it has one or is
+    /// about to get one.
+    private func outage(of pod: PodRecord) -> (node: NodeRecord, taint: Taint)? {
+        guard let name = pod.nodeName, let node = node(named: name),
+            node.ready != "True" || isMachineLost(name),
+            let taint = wantedTaints(of: node).first(where: { $0.effect == "NoExecute" })
+        else { return nil }
+        return (node, taint)
+    }
+
+    /// Whether the Pod is a replica on a failed Node that may be replaced before it is evicted.
+    /// It does not count for the placement of other Pods, for budgets or for autoscalers.
+    func isDisplaced(_ pod: PodRecord) -> Bool {
+        guard let outage = outage(of: pod), let kind = owner(of: pod)?.key.resource else {
+            return false
+        }
+        return (kind == .replicaSets || kind == .replicationControllers)
+            && hasDefaultToleration(pod, of: outage.taint) && mayOverlap(pod)
+    }
+
+    /// Whether a successor may start while the Pod perhaps still runs.
+    func mayOverlap(_ pod: PodRecord) -> Bool {
+        let deployment = owner(of: pod)?.controller.flatMap { record(uid: $0.uid) }
+        guard !isNumbered(pod), deployment?.spec["strategy"]?["type"]?.string != "Recreate" else {
+            return false
+        }
+        return lastingClaims(of: pod).allSatisfy { claim in
+            claim.accessModes.contains { $0 == "ReadWriteMany" || $0 == "ReadOnlyMany" }
+        }
+    }
+
+    /// The PVCs that a successor of the Pod would use, too.
+    func lastingClaims(of pod: PodRecord) -> [ClaimRecord] {
+        pod.claims.filter { !pod.hasEphemeralClaims || !ClaimRecord.isEphemeral($0, in: pod.pod) }
+            .compactMap(claim)
+    }
+
+    /// How much longer the verdict on the Pod's Node may cause only what can be undone; nil when
+    /// the Node has not failed, or is back.
+    func reprieve(of pod: PodRecord, _ context: ControlContext) -> Span? {
+        outage(of: pod).flatMap { age(of: $0.taint, on: $0.node, context) }
+            .map { context.configuration.replacedEvictionDelay - $0 }
+    }
+
+    /// How long the Node has had a NoExecute taint; nil for `unreachable` on a node that is back
+    /// and has not posted its status yet.
+    func age(of taint: Taint, on node: NodeRecord, _ context: ControlContext) -> Span? {
+        let written = node.taints.first { $0.key == taint.key && $0.effect == taint.effect }
+        let added = written?.json["timeAdded"].time ?? context.wall
+        guard taint.key == WellKnownTaint.unreachable else {
+            return max(.zero, context.wall - added)
+        }
+        return isMachineAlive(node.name) ? nil : age(of: added, onMachine: node.name, context)
+    }
+
+    /// How much longer a Pod on a Node that has returned may take to become Ready again.
+    func recoveryTime(of pod: PodRecord, _ context: ControlContext) -> Span {
+        guard let name = pod.nodeName,
+            let ready = record(.node(name))?.trueCondition("Ready")?.transitionTime
+        else { return .zero }
+        return .seconds(Toleration.defaultSeconds) - age(of: ready, onMachine: name, context)
+    }
+
+    /// The age of a timestamp that stands for a node's last failure or return. The wall clock may
+    /// have jumped, or differ from the writer's, so the monotonic clock bounds it.
+    private func age(of time: WallTime, onMachine name: String, _ context: ControlContext) -> Span {
+        let age = context.wall - time
+        guard let since = machines[name]?.since else { return max(.zero, age) }
+        return age < .zero ? context.now - since : min(age, context.now - since)
+    }
+}
+
+extension ObjectChange {
+    /// Of a change of a Node: whether its Pods may be displaced now and were not, or the reverse.
+    var changesNodeReadiness: Bool {
+        old.flatMap { Node($0.json).condition("Ready")?.status }
+            != new.flatMap { Node($0.json).condition("Ready")?.status }
+    }
+}

@@ -1,0 +1,76 @@
+import API
+import Base
+import Control
+import Gossip
+import Objects
+import Raft
+import Store
+
+/// Connects ``NodeLiveness`` and ``VirtualAddress`` to the other cores.
+extension DaemonCore {
+    /// Nodes renew their Leases as often as Kubernetes' kubelets do, to whoever looks.
+    private static let leasePeriodSeconds: Int64 = 10
+
+    mutating func perform(_ effects: [NodeLiveness.Effect], at now: Instant) {
+        for effect in effects {
+            switch effect {
+            case .changed(let name, let status, let since):
+                isAddressStale = true
+                stepControl(.peerStatus(name, status, since: since), at: now)
+            case .shun(let name, let contact):
+                stepRaft(.shun(name), at: now)
+                stepControl(.contact(name, contact), at: now)
+            case .readmit(let name): stepRaft(.readmit(name), at: now)
+            }
+        }
+    }
+
+    mutating func wakeLiveness(at now: Instant) {
+        guard let deadline = liveness.deadline, deadline <= now else { return }
+        let snapshot = store.snapshot
+        func nodes() -> [MachineName] {
+            snapshot.list(.resource(group: "", resource: "nodes"))
+                .compactMap { MachineName($0.key.name) }
+        }
+        perform(liveness.wake(raft, nodes: nodes, at: now), at: now)
+    }
+
+    mutating func readmitNodes(at now: Instant) {
+        for name in liveness.returning where !control.isDeletingPods(of: name) {
+            perform(liveness.readmit(name, lastHeard: raft.lastHeard(name), at: now), at: now)
+        }
+    }
+
+    /// When each node last renewed its Lease. One that is alive counts as heard at the last full
+    /// period: others may have heard it when this node has not, as each probes few.
+    func machineContacts(at now: Instant) -> MachineContacts {
+        let period = Self.leasePeriodSeconds
+        let recent = WallTime(seconds: wallTime.seconds / period * period)
+        var times: [String: WallTime] = [:]
+        for name in gossip.sortedMembers.map(\.name) {
+            let heard = gossip.contact(name)?.lastHeard.map { wallTime + ($0 - now) }
+            times[name.text] = liveness.isAlive(name) ? recent : heard
+        }
+        return MachineContacts(times)
+    }
+
+    /// Whether the node is known to run a version after 0.13.
+    func isUpgraded(_ name: MachineName) -> Bool {
+        gossip[name].flatMap { MeshTags($0.tags) }?.fencingTime != nil
+    }
+
+    mutating func reviewVirtualAddress(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        isAddressStale = false
+        let rivals = gossip.members.sorted.filter { liveness.isAlive($0.name) }
+        let view = VirtualAddress.View(
+            leadingTerm: raft.role == .leader ? raft.term : nil,
+            rivals: rivals.compactMap { MeshTags($0.tags)?.addressTerm },
+            mustYield: isLeaving || raft.leader.map { !isUpgraded($0) } ?? false,
+            leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
+        guard let holds = virtualAddress.review(view, at: now) else { return }
+        out.append(.holdVirtualAddress(holds))
+        var tags = MeshTags(configuration)
+        tags.addressTerm = virtualAddress.term
+        stepGossip(.updateTags(tags.tags), at: now)
+    }
+}

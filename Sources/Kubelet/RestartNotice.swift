@@ -1,0 +1,49 @@
+import Base
+import JSON
+import Objects
+
+/// Keeps fenced Pods running while the daemon restarts.
+///
+/// The daemon annotates its Node, and extends the leases once it sees the annotation committed:
+/// from then on every leader waits as much longer. The next daemon removes the annotation after it
+/// has given the guard ordinary leases again.
+struct RestartNotice: Sendable {
+    enum Step: Sendable, Equatable {
+        /// The annotation is committed.
+        case extend
+        /// It was not committed in time; the daemon stops all the same.
+        case giveUp
+    }
+
+    private static let commitTimeout: Span = .seconds(2)
+
+    /// The value of this daemon's annotation; nil until it is about to stop.
+    private var token: String?
+    private(set) var deadline: Instant?
+
+    mutating func announce(on node: Node, token: String, at now: Instant) -> ObjectWrite {
+        self.token = token
+        deadline = now + Self.commitTimeout
+        return .patch(
+            node.key, ["metadata": ["annotations": [Node.restartAnnotation: .string(token)]]])
+    }
+
+    /// Reports the end of the wait, once.
+    mutating func advance(_ node: Node?, at now: Instant) -> Step? {
+        guard let end = deadline else { return nil }
+        let isCommitted = node?.restartNotice == token
+        guard isCommitted || end <= now else { return nil }
+        deadline = nil
+        return isCommitted ? .extend : .giveUp
+    }
+
+    /// Removes an earlier daemon's annotation, and never a newer one.
+    func withdrawal(from node: Node?) -> ObjectWrite? {
+        guard token == nil, let node, node.restartNotice != nil else { return nil }
+        let metadata: JSON = [
+            "resourceVersion": .string(node.metadata.resourceVersion),
+            "annotations": [Node.restartAnnotation: .null],
+        ]
+        return .patch(node.key, ["metadata": metadata])
+    }
+}

@@ -1,0 +1,76 @@
+import JSON
+
+/// Whether a StatefulSet Pod can run on another node: the status of its condition
+/// `podmesh.io/Movable`. The node fences the Pod unless it is pinned, and the leader replaces it
+/// only when it is movable. A Pod without the condition counts as movable.
+///
+///     movable ──leader──► pinned ──leader──► pending ──kubelet, once it fences──► movable
+///
+/// So the leader never relies on fencing that the node has not agreed to.
+package enum Mobility: String, Sendable {
+    case movable = "True"
+    case pinned = "False"
+    case pending = "Unknown"
+
+    package static let conditionType: String = "podmesh.io/Movable"
+
+    /// Sets the condition, unless the Pod has changed since the writer saw it.
+    ///
+    /// - Parameter obstacle: why the Pod is pinned.
+    package func write(on pod: Pod, obstacle: String = "", at time: String) -> ObjectWrite {
+        let (reason, message): (String, String) =
+            switch self {
+            case .movable: ("CanRunElsewhere", "The Pod is fenced if its node loses its lease.")
+            case .pinned: ("PinnedToNode", "The Pod is not fenced: \(obstacle).")
+            case .pending: ("WaitingForNode", "The node has not yet confirmed that it fences.")
+            }
+        var condition = Condition(
+            type: Self.conditionType, status: rawValue, reason: reason, message: message)
+        condition.json["lastTransitionTime"] = .string(time)
+        let version: JSON = .string(pod.metadata.resourceVersion)
+        return .patch(
+            pod.key,
+            [
+                "metadata": ["uid": .string(pod.uid), "resourceVersion": version],
+                "status": ["conditions": [condition.json]],
+            ], subresource: "status")
+    }
+}
+
+extension Pod {
+    /// On a replica that was created because another one's node failed: the name of that Pod.
+    package static let replacesAnnotation: String = "podmesh.io/replaces"
+
+    package var replaces: String? {
+        json["metadata"]?["annotations"]?[Self.replacesAnnotation]?.string
+    }
+
+    package var mobility: Mobility? {
+        condition(Mobility.conditionType).flatMap { Mobility(rawValue: $0.status) }
+    }
+
+    package var isOfStatefulSet: Bool { metadata.controller?.kind == Resource.statefulSets.kind }
+}
+
+extension Node {
+    /// Set while the node's daemon restarts, to a value that is unique to the run that stopped.
+    package static let restartAnnotation: String = "podmesh.io/restarting"
+
+    package var restartNotice: String? {
+        json["metadata"]?["annotations"]?[Self.restartAnnotation]?.string
+    }
+}
+
+extension Toleration {
+    /// How long Pods stay on a Node that is not ready or unreachable, as in Kubernetes.
+    package static let defaultSeconds: Int64 = 300
+
+    /// The toleration that the DefaultTolerationSeconds admission plugin adds.
+    package init(ofNoExecute key: String, seconds: Int64) {
+        let json: JSON = [
+            "key": .string(key), "operator": "Exists", "effect": "NoExecute",
+            "tolerationSeconds": .integer(seconds),
+        ]
+        self.init(json)
+    }
+}
