@@ -18,12 +18,15 @@ struct PodState: Decodable, Sendable {
     struct ContainerStatus: Decodable, Sendable, Equatable {
         struct State: Decodable, Sendable, Equatable {
             struct Running: Decodable, Sendable, Equatable { let startedAt: String }
+            struct Terminated: Decodable, Sendable, Equatable { let reason: String? }
             let running: Running?
+            let terminated: Terminated?
         }
         let ready: Bool
         let restartCount: Int
         let containerID: String?
         let state: State
+        let lastState: State?
     }
 
     let metadata: Metadata
@@ -167,16 +170,13 @@ extension Cluster {
         return try await deployWeb()
     }
 
-    /// The six Pods of `web` once they all run, none of them on the machine `gone`.
+    /// The six Pods of `web` once they all run.
     @discardableResult
-    func runningWeb(
-        within limit: Duration = .seconds(60), without gone: String? = nil
-    ) async throws -> [PodState] {
+    func runningWeb(within limit: Duration = .seconds(60)) async throws -> [PodState] {
         var found: [PodState] = []
         try await eventually(within: limit, "six Pods of web run") {
             found = try await pods("app=web")
-            let settled = found.allSatisfy { $0.isRunning && $0.node != gone }
-            guard found.count == 6, settled else {
+            guard found.count == 6, found.allSatisfy(\.isRunning) else {
                 let states = found.map { "\($0.name) \($0.node) \($0.status.phase)" }
                 throw Failed(states.joined(separator: ", "))
             }

@@ -21,6 +21,10 @@ struct Cluster: Sendable {
     static let newer = Cluster(of: 1, in: "newer", networks: ["172.30.93"], hasNewerRuntime: true)
     /// Three machines, of which one ends up at another address.
     static let moving = Cluster(of: 3, in: "moving", networks: ["172.30.94"])
+    /// Three nodes that are cut off, frozen, restarted and overloaded.
+    static let troubled = Cluster(of: 3, in: "troubled", networks: ["172.30.95"])
+    /// A voter and a learner.
+    static let pair = Cluster(of: 2, in: "pair", networks: ["172.30.96"])
 
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false
@@ -193,7 +197,7 @@ struct Cluster: Sendable {
 
     // MARK: Clients
 
-    /// - Parameter machine: whose API is asked, in place of the leader's.
+    /// - Parameter machine: whose API is asked, in place of the virtual address.
     @discardableResult
     func kubectl(
         _ arguments: String..., through machine: String? = nil, input: String = "",

@@ -37,7 +37,11 @@ extension JourneyTests {
             let start = clock.now
             let killed = try await cluster.script("kill", victim)
             #expect(killed.succeeded, "\(killed)")
-            let now = try await cluster.runningWeb(within: Self.replacementMax, without: victim)
+            var now: [PodState] = []
+            try await eventually(within: Self.replacementMax, "six Pods of web run elsewhere") {
+                now = try await cluster.pods("app=web").filter { $0.node != victim }
+                return now.count == 6 && now.allSatisfy(\.isRunning)
+            }
             print("journey: killed \(kind) \(victim), replaced after \((clock.now - start).text)")
             #expect(Set(now.map(\.name)).isDisjoint(with: lost.map(\.name)))
             // Those of the other machines went on as they were.
@@ -57,7 +61,9 @@ extension JourneyTests {
             try await eventually("the old containers are gone") {
                 try await cluster.containers(of: victim).isDisjoint(with: old)
             }
-            try await cluster.runningWeb(within: .seconds(5))
+            // The originals run again, and their replacements are gone.
+            let after = try await cluster.runningWeb()
+            #expect(Set(after.map(\.metadata.uid)) == Set(before.map(\.metadata.uid)))
         }
 
         @Test func `what was acknowledged while machines died is on every machine`() async throws {

@@ -21,7 +21,7 @@ struct MachineTraces: Sendable, Equatable, CustomStringConvertible {
         ctr --namespace k8s.io tasks list --quiet | say tasks
         ctr --namespace k8s.io containers list --quiet | say containers
         ctr --namespace k8s.io snapshots list | grep Active | say snapshots
-        find /sys/fs/cgroup -type d -path '*/kubepods/*' | say cgroups
+        find /sys/fs/cgroup -type d -path '*/kubepods*/pod*' | say cgroups
         grep --extended-regexp '/run/containerd/io|/podmesh/pods/|/netns/' /proc/mounts | say mounts
         ip -oneline link | grep veth | say interfaces
         ls /run/netns 2>/dev/null | say namespaces

@@ -1,0 +1,248 @@
+import Foundation
+import Testing
+
+extension JourneyTests {
+    /// A node that is cut off, frozen, restarted or overloaded keeps its work.
+    @Suite(.serialized, .running(.troubled)) struct Outages {
+        let cluster = Cluster.troubled
+
+        /// Each test has a new cluster: false verdicts make the next ones slower for minutes.
+        init() async throws { try await cluster.up() }
+
+        private static let onThird = "nodeSelector: {kubernetes.io/hostname: machine-3}"
+
+        private static func workload(_ kind: String, _ name: String, _ fields: String) -> String {
+            let selector = kind == "Job" ? "" : "selector: {matchLabels: {app: \(name)}}, "
+            return """
+                apiVersion: \(kind == "Job" ? "batch" : "apps")/v1
+                kind: \(kind)
+                metadata: {name: \(name)}
+                spec: {\(selector)\(fields)}
+                """
+        }
+
+        /// Six replicas and a database on all nodes; on the third a bare Pod, a Job that may not
+        /// fail and a Deployment that can run nowhere else. Returns their containers.
+        private func deploy() async throws -> [String] {
+            let job = Cluster.idleTemplate(app: "once", "restartPolicy: Never, \(Self.onThird)")
+            let (web, pinned) = (
+                Cluster.idleTemplate(app: "web"), Cluster.idleTemplate(app: "pinned", Self.onThird)
+            )
+            let bare = """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: bare, labels: {test: outage}}
+                spec:
+                  \(Self.onThird)
+                  containers: [{name: main, image: busybox, command: [sleep, "3600"]}]
+                """
+            try await cluster.apply(
+                [
+                    Cluster.database(replicas: 3), bare,
+                    Self.workload("Deployment", "web", "replicas: 6, template: \(web)"),
+                    Self.workload("Job", "once", "backoffLimit: 0, template: \(job)"),
+                    Self.workload("Deployment", "pinned", "template: \(pinned)"),
+                ].joined(separator: "\n---\n"))
+            let containers = try await running()
+            try #require(Set(try await cluster.pods("app=db").map(\.node)).count == 3)
+            return containers
+        }
+
+        /// A StatefulSet without volumes, with a Pod on each node. Returns their containers.
+        private func deployMovable() async throws -> [String] {
+            let template = Cluster.idleTemplate(app: "movable").replacing("outage", with: "fence")
+            try await cluster.apply(
+                Self.workload("StatefulSet", "movable", "replicas: 3, template: \(template)"))
+            return try await cluster.runningContainers("app=movable", count: 3)
+        }
+
+        /// Gives a kubelet the time to report what it has lost.
+        private func running() async throws -> [String] {
+            try await cluster.waitUntilAllReady()
+            try await Task.sleep(for: .seconds(2))
+            return try await cluster.runningContainers("test=outage", count: 12)
+        }
+
+        @Test(arguments: [("partition", 2), ("pause", 3), ("partition", 10)])
+        func `a short outage costs no container`(script: String, seconds: Int) async throws {
+            let before = try await deploy()
+            let finished = "done-\(script)-\(seconds)"
+            try await cluster.kubectl(
+                "run", finished, "--image", "busybox", "--restart", "Never", "--overrides",
+                #"{"spec": {"nodeName": "machine-3"}}"#, "--", "echo", "result")
+            try await eventually("it has ended") {
+                try await cluster.pod(finished).status.phase == "Succeeded"
+            }
+            let verdicts = try cluster.verdictCount()
+            try await cluster.perform(script, "machine-3")
+            try await Task.sleep(for: .seconds(seconds))
+            try await eventually("there is a verdict") { try cluster.verdictCount() > verdicts }
+            try await cluster.perform("heal")
+            try await cluster.perform("resume", "machine-3")
+            #expect(try await running() == before)
+            #expect(try await cluster.kubectl("logs", finished).trimmed == "result")
+        }
+
+        @Test func `without a quorum only a movable Pod is fenced`() async throws {
+            _ = try await deploy()
+            _ = try await deployMovable()
+            let database = try #require(
+                await cluster.pods("app=db").first { $0.node == "machine-3" })
+            let movable = try #require(
+                await cluster.pods("app=movable").first { $0.node == "machine-3" })
+            for name in ["machine-1", "machine-2"] { try await cluster.perform("kill", name) }
+            try await eventually("the log tells of the fencing") {
+                try cluster.log(of: "machine-3").contains("default/\(movable.name) was fenced")
+            }
+            try await Task.sleep(for: .seconds(3))
+            for name in ["machine-1", "machine-2"] { try await cluster.perform("start", name) }
+            _ = try await running()
+            #expect(try await cluster.pod(database.name).containers == database.containers)
+            try await eventually("its status and an Event say so") {
+                let status = try await cluster.pod(movable.name).containers.first
+                let events = try await cluster.kubectl("events", "--for", "pod/\(movable.name)")
+                return status?.ready == true && status?.lastState?.terminated?.reason == "Fenced"
+                    && events.output.contains("Fenced") && !events.output.contains("SandboxChanged")
+            }
+        }
+
+        @Test func `daemon restarts under CPU load restart no container`() async throws {
+            let before = try await deploy()
+            let movable = try await deployMovable()
+            try await cluster.kubectl(
+                "create", "deployment", "load", "--image", "busybox", "--replicas", "6", "--",
+                "sh", "-c", "trap exit TERM; while :; do :; done")
+            _ = try await cluster.runningContainers("app=load", count: 6)
+            for round in 0..<20 {
+                try await cluster.restartDaemonInOrder(
+                    of: cluster.names[round % 3], after: round == 10 ? .seconds(20) : .zero)
+            }
+            try await cluster.kubectl("delete", "deployment", "load")
+            #expect(try await running() == before)
+            #expect(try await cluster.runningContainers("app=movable", count: 3) == movable)
+        }
+
+        @Test func `the virtual address stays through a change of leader`() async throws {
+            var holder = try await cluster.leader()
+            // Without a quorum the leader steps down, and then any node may be elected.
+            try await eventually(within: .seconds(120), "another node than the holder leads") {
+                holder = try #require(await cluster.virtualAddressHolders().first)
+                guard try await cluster.leader() == holder else { return true }
+                let others = cluster.names.filter { $0 != holder }
+                for name in others { try await cluster.perform("pause", name) }
+                try await eventually("it has stepped down") {
+                    try await cluster.status(of: holder).raft.role != "leader"
+                }
+                for name in others { try await cluster.perform("resume", name) }
+                try await cluster.waitUntilAllReady()
+                return false
+            }
+            let watch = try cluster.startKubectl("get", "configmaps", "--watch", "--output", "name")
+            try await eventually("it watches") { watch.output.contains("kube-root-ca.crt") }
+            let leader = try await cluster.leader()
+            try await cluster.perform("kill", leader)
+            try await eventually("another node leads") { try await cluster.leader() != leader }
+            try await cluster.kubectl("create", "configmap", "after-election")
+            try await eventually("the watch goes on") { watch.output.contains("after-election") }
+            #expect(try await cluster.virtualAddressHolders() == [holder])
+        }
+
+        @Test func `a dead node's replicas are evicted after 30 s, the rest stays`() async throws {
+            _ = try await deploy()
+            let lost = try await cluster.pods("app=web").filter { $0.node == "machine-3" }
+            try #require(!lost.isEmpty)
+            let start = ContinuousClock.now
+            try await cluster.perform("kill", "machine-3")
+            try await eventually("six replicas run elsewhere") {
+                try await cluster.pods("app=web").count { $0.isRunning && $0.node != "machine-3" }
+                    == 6
+            }
+            #expect(try await cluster.pods("app=web").count == 6 + lost.count)
+            try await eventually("the originals are evicted") {
+                try await cluster.pods("app=web").count == 6
+            }
+            #expect(ContinuousClock.now - start > .seconds(29))
+            let left = try await cluster.pods("test=outage").filter { $0.node == "machine-3" }
+            #expect(left.count == 4 && left.allSatisfy { $0.metadata.deletionTimestamp == nil })
+        }
+
+        @Test func `a burst of 1,000 replicas harms nothing`() async throws {
+            let verdicts = try cluster.verdictCount()
+            try await cluster.kubectl(
+                "create", "deployment", "many", "--image", "busybox", "--replicas", "1000", "--",
+                "sleep", "900")
+            var (requests, failures) = (0, [String]())
+            let time = try await eventually(within: .seconds(400), "all nodes are full") {
+                let response = try await cluster.kubectl(
+                    "get", "deployment", "many", "--request-timeout", "5s", "--output",
+                    "jsonpath={.status.readyReplicas}")
+                requests += 1
+                if !response.succeeded { failures.append(response.errors) }
+                try await Task.sleep(for: .milliseconds(500))
+                return response.trimmed == "330"
+            }
+            print("journey: 330 of 1,000 replicas ran after \(time.text), \(requests) requests")
+            #expect(failures == [])
+            #expect(try cluster.verdictCount() == verdicts)
+            let restarts = try await cluster.kubectl(
+                "get", "pods", "--output", "jsonpath={..restartCount}")
+            #expect(restarts.trimmed.split(separator: " ") == Array(repeating: "0", count: 330))
+        }
+    }
+
+    /// Two nodes, of which the first is the only voter.
+    @Suite(.serialized, .running(.pair)) struct TwoNodes {
+        let cluster = Cluster.pair
+
+        @Test func `the survivor keeps its database`() async throws {
+            try await cluster.apply(Cluster.database(replicas: 2))
+            _ = try await cluster.runningContainers("app=db", count: 2)
+            let kept = try #require(await cluster.pods("app=db").first { $0.node == "machine-2" })
+            try await cluster.perform("kill", "machine-1")
+            try await Task.sleep(for: .seconds(8))
+            try await cluster.settle()
+            try await Task.sleep(for: .seconds(2))
+            _ = try await cluster.runningContainers("app=db", count: 2)
+            #expect(try await cluster.pod(kept.name).containers == kept.containers)
+        }
+
+        @Test func `a PVC's data stays however podDirectory is spelled`() async throws {
+            let edit = """
+                ln -s podmesh /var/lib/link
+                cd /etc/podmesh
+                sed -i 's|^kubelet:|&\\n    podDirectory: /var/lib/link/pods/|' config.yaml
+                """
+            try #require(await cluster.inside("machine-2", "sh", "-ec", edit).succeeded)
+            try await cluster.restartDaemonInOrder(of: "machine-2")
+            try await cluster.apply(
+                """
+                apiVersion: v1
+                kind: PersistentVolumeClaim
+                metadata: {name: table}
+                spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Mi}}}
+                """)
+            for expected in ["row", "row\nrow"] {
+                try await cluster.apply(
+                    """
+                    apiVersion: v1
+                    kind: Pod
+                    metadata: {name: writer, labels: {app: writer}}
+                    spec:
+                      nodeSelector: {kubernetes.io/hostname: machine-2}
+                      terminationGracePeriodSeconds: 1
+                      volumes: [{name: data, persistentVolumeClaim: {claimName: table}}]
+                      containers:
+                        - name: main
+                          image: busybox
+                          command: [sleep, "3600"]
+                          volumeMounts: [{name: data, mountPath: /data, subPath: db}]
+                    """)
+                _ = try await cluster.runningContainers("app=writer", count: 1)
+                let rows = try await cluster.exec(
+                    "writer", "sh", "-c", "echo row >>/data/table; cat /data/table")
+                #expect(rows.trimmed == expected)
+                #expect(try await cluster.kubectl("delete", "pod", "writer").succeeded)
+            }
+        }
+    }
+}
