@@ -127,6 +127,8 @@ package struct DaemonRunner: Sendable {
             configuration: settings,
             restored: log.restored, store: log.store,
             random: Random(seed: .random(in: 0 ... .max)), now: .now, wallTime: .now)
+        let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+        loop.execute { ProcessPriority.raiseLoop(niceness: configuration.niceness) }
         let shell = DaemonShell(
             configuration: configuration,
             identity: DaemonShell.Identity(
@@ -134,7 +136,7 @@ package struct DaemonRunner: Sendable {
             core: core, sealer: sealer, log: log.directory,
             runtime: try RuntimeClient(endpoint: configuration.containerRuntime.endpoint),
             network: MachineNetwork(configuration: configuration, health: health, logger: logger),
-            eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next(), logger: logger)
+            eventLoop: loop, logger: logger)
         log.directory.onPersisted { shell.didPersist($0, $1) }
         return shell
     }

@@ -8,6 +8,8 @@ enum ProcessPriority {
     private static let oomScoreAdjustment: Int = -999
     /// `MCL_ONFAULT` (mlockall(2)): lock pages only once they are touched.
     private static let lockOnFault: Int32 = 4
+    /// `PRIO_PROCESS` names one thread on Linux (setpriority(2)).
+    private static let threadScope: __priority_which_t = .init(PRIO_PROCESS.rawValue)
 
     /// Does as much as the daemon's capabilities allow, and logs the rest.
     ///
@@ -25,11 +27,18 @@ enum ProcessPriority {
         attempt("locked memory", lockMemory)
     }
 
+    /// Doubles the nice value of the calling thread, which answers probes and heartbeats. A hundred
+    /// Pods that stop at once are a hundred runnable processes, and they outweigh nice -10.
+    static func raiseLoop(niceness: Int) {
+        guard niceness < 0 else { return }
+        // The kernel clamps the value, and `raise` has logged a missing capability.
+        setpriority(threadScope, 0, Int32(2 * niceness))
+    }
+
     /// On Linux each thread has its own; new threads and child processes inherit it.
     private static func renice(to niceness: Int) throws {
         for thread in try FileTree.entries(of: "/proc/self/task").compactMap({ id_t($0) }) {
-            let which = __priority_which_t(PRIO_PROCESS.rawValue)
-            guard setpriority(which, thread, Int32(niceness)) == 0 || errno == ESRCH else {
+            guard setpriority(threadScope, thread, Int32(niceness)) == 0 || errno == ESRCH else {
                 throw SystemError("set the nice value")
             }
         }
