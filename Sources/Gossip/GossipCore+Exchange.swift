@@ -46,6 +46,7 @@ extension GossipCore {
     ) {
         if offer.sender.name == from {
             onMember(offer.sender, from: from, isState: false, at: now, into: &out)
+            reportStaleTags(to: offer.sender, into: &out)
         }
         let differs = sendDifferences(to: from, offer: offer, at: now, into: &out)
         if offer.wantsAnswer {

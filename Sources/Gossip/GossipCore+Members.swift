@@ -218,7 +218,19 @@ extension GossipCore {
         } else if known.status == .alive, known.address != record.address {
             let news = GossipCodec.encode(Rumor.member(known))
             send(.gossip, to: from, address: address, first: [news], into: &out)
+        } else {
+            reportStaleTags(to: record, into: &out)
         }
+    }
+
+    /// Shows a member the tags of its previous run, which it then refutes. An exchange would not:
+    /// a quick restart can repeat an incarnation, and digests cover nothing else.
+    mutating func reportStaleTags(to sender: GossipMember, into out: inout Outbox<GossipEffect>) {
+        guard let known = members[sender.name], known.status == .alive,
+            known.address == sender.address, known.tags != sender.tags
+        else { return }
+        let news = GossipCodec.encode(Rumor.member(known))
+        send(.gossip, to: known.name, address: known.address, first: [news], into: &out)
     }
 
     /// Asks one failed member whether it is back. The ping carries the accusation, so a

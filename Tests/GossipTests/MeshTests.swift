@@ -120,6 +120,22 @@ struct MeshTests {
         #expect(mesh.machines[2].core[VirtualMesh.name(1)]?.incarnation ?? 0 >= 1_010)
     }
 
+    /// The incarnation of a new run is the time in seconds, which the last run may have reached.
+    @Test(arguments: [0, 1] as [UInt64], [true, false])
+    func `tags do not outlive a restart`(incarnationsBehind: UInt64, isJoinLost: Bool) {
+        var mesh = VirtualMesh(3, seed: 3)
+        mesh.assemble()
+        mesh.step(1, .updateTags(["vip": "7"]))
+        mesh.run(for: .milliseconds(200))
+        let last = mesh.machines[1].core.local.incarnation
+        mesh.kill(1)
+        mesh.restart(1, incarnation: last - incarnationsBehind, through: isJoinLost ? [] : [0])
+        if isJoinLost { mesh.run(for: .seconds(30)) } else { mesh.run(for: .milliseconds(200)) }
+        for peer in [0, 2] {
+            #expect(mesh.machines[peer].core[VirtualMesh.name(1)] == mesh.machines[1].core.local)
+        }
+    }
+
     @Test func `a failed machine restarts under its name and is alive again at once`() {
         var mesh = VirtualMesh(3, seed: 4)
         mesh.assemble()
