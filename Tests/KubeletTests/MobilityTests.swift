@@ -80,6 +80,15 @@ import Testing
         #expect(!world.events.contains { $0.reason == "SandboxChanged" })
     }
 
+    @Test func `the last state outlives its sandbox and a daemon restart`() throws {
+        world.run(for: .seconds(6))
+        for _ in 1...3 { renew() }
+        let last = try #require(status?["lastState"]?["terminated"])
+        world.restartDaemon()
+        renew()
+        #expect(status?["lastState"]?["terminated"] == last && status?["restartCount"] == 1)
+    }
+
     @Test func `an announced restart extends the lease until the next daemon has contact`() {
         world.send(.stopping)
         world.run(for: .milliseconds(100))

@@ -130,11 +130,30 @@ extension PodLifecycle {
         }
         strays.containers += own.dropFirst(2).map(\.id)
         take(index, newest, &turn)
+        if containers[index].previous == nil { adoptLastState(index, before: newest, turn) }
         if containers[index].role == .initial, newest.phase == .exited,
             containers[index].instance?.initialExitCode == 0, newest.sandboxID == sandbox.id
         {
             containers[index].isDone = true
         }
+    }
+
+    /// Keeps the reported `lastState` of a container that was removed with an earlier sandbox.
+    private mutating func adoptLastState(
+        _ index: Int, before present: ContainerState, _ turn: PodTurn
+    ) {
+        let reported = pod.containerStatuses.first {
+            ReportedID.id(in: $0["containerID"]) == present.id
+        }
+        guard var status = reported, present.attempt > 0 else { return }
+        status["state"] = nil
+        status["containerID"] = status["lastState"]?["terminated"]?["containerID"]
+        let last = ContainerState(reported: status, attempt: present.attempt - 1, at: turn.wall)
+        guard let last, last.id != present.id else { return }
+        var track = containers[index]
+        track.instance = ContainerInstance(last)
+        track.end(last, turn)
+        containers[index].previous = track.instance
     }
 
     /// Makes a container of the runtime the present instance.
