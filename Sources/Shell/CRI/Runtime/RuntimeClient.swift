@@ -61,6 +61,7 @@ package final class RuntimeClient: Sendable {
                 while true {
                     try await Task.sleep(for: ForgottenShims.period)
                     try await onBlockingThread { shims.end() }
+                    try await onBlockingThread { StaleNamespaceFiles.remove() }
                     await self.endForgottenLeases()
                     try await onBlockingThread { self.removeLateGroups() }
                 }
