@@ -61,7 +61,9 @@ package final class RuntimeClient: Sendable {
                 while true {
                     try await Task.sleep(for: ForgottenShims.period)
                     try await onBlockingThread { shims.end() }
-                    try await onBlockingThread { StaleNamespaceFiles.remove() }
+                    try await onBlockingThread {
+                        StaleNamespaceFiles.remove(runtimeSocket: self.endpoint)
+                    }
                     await self.endForgottenLeases()
                     try await onBlockingThread { self.removeLateGroups() }
                 }
