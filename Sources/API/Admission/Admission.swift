@@ -29,9 +29,20 @@ struct AdmissionPlugin: Sendable {
         .policyTypes, .parameterRights, .quotaUsage, .resourceQuota,
     ]
 
+    private static let chainForAll: [AdmissionPlugin] = chain.filter { $0.resources == nil }
+    private static let chains: [Resource: [AdmissionPlugin]] = Dictionary(
+        uniqueKeysWithValues: Set(chain.flatMap { $0.resources ?? [] }).map { resource in
+            (resource, chain.filter { $0.resources?.contains(resource) ?? true })
+        })
+
     static func chain(for resource: Resource) -> [AdmissionPlugin] {
-        chain.filter { $0.resources?.contains(resource) ?? true }
+        chains[resource] ?? chainForAll
     }
+}
+
+extension ResourceDefinition {
+    /// The plugins that hear of its writes, in their order.
+    var admission: [AdmissionPlugin] { AdmissionPlugin.chain(for: resource) }
 }
 
 /// A write on its way through the plugins.

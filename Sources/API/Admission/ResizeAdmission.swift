@@ -44,3 +44,13 @@ extension Evaluation {
             causes: [StatusError.Cause(reason: "NodeCapacity", message: "", field: "")])
     }
 }
+
+extension AdmissionPlugin {
+    /// What the plugins before it add may change the class that a Pod is in.
+    static let qualityOfService = AdmissionPlugin(
+        resources: [.pods],
+        onCreate: { write, _ in
+            let name = PodDefaults.qosClass(write.document["spec"] ?? [:])
+            write.document[path: ["status", "qosClass"]] = .string(name)
+        })
+}

@@ -17,3 +17,15 @@ extension AdmissionPlugin {
             })
     }
 }
+
+extension AdmissionPlugin {
+    static let volumePhase = AdmissionPlugin(
+        resources: [.persistentVolumes],
+        onUpdate: { write, evaluation in
+            guard write.subresource == "status" else { return }
+            let before = write.old?["status"] ?? [:]
+            write.document.update("status") {
+                StorageRules.datePhase(of: &$0, replacing: before, at: evaluation.now)
+            }
+        })
+}

@@ -4,7 +4,6 @@ import Objects
 /// What a CustomResourceDefinition must look like beyond its declared fields
 /// (`apiextensions-apiserver/pkg/apis/apiextensions/validation`).
 enum DefinitionRules {
-    static let columnTypes = ["boolean", "date", "integer", "number", "string"]
     private static let columnFormats = [
         "byte", "date", "date-time", "double", "float", "int32", "int64", "password",
     ]
@@ -147,7 +146,7 @@ enum DefinitionRules {
     }
 
     private static func validateColumn(_ column: JSON, _ v: inout Validation) {
-        for (name, known) in [("type", columnTypes), ("format", columnFormats)] {
+        for (name, known) in [("type", ApiextensionsV1.columnTypes), ("format", columnFormats)] {
             let text = column.text(name)
             guard !text.isEmpty, !known.contains(text) else { continue }
             v.at(name) {

@@ -1,9 +1,9 @@
 import JSON
 import Objects
 
-/// The types of `k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1`.
-enum ApiextensionsV1 {
+extension ApiextensionsV1 {
     private static let package = APIPackage.apiextensions
+    static let columnTypes = ["boolean", "date", "integer", "number", "string"]
 
     static let customResourceDefinition = ObjectSchema(
         package, "CustomResourceDefinition", "Adds a resource to the API."
@@ -74,7 +74,7 @@ enum ApiextensionsV1 {
         Field("priority", .int32, "Columns above 0 are shown only when there is room.")
         Field(
             "type", .string, "The type of the values, as in OpenAPI.", required: true,
-            missing: "must be one of " + DefinitionRules.columnTypes.joined(separator: ","))
+            missing: "must be one of " + columnTypes.joined(separator: ","))
     }
 
     private static let selectableField = ObjectSchema(
@@ -161,9 +161,4 @@ enum ApiextensionsV1 {
         Field("status", .string, "True, False or Unknown.", required: true)
         Field("type", .string, "Name of the condition.", required: true)
     }
-}
-
-extension APIPackage {
-    static let apiextensions = APIPackage.custom(
-        prefix: "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.")
 }

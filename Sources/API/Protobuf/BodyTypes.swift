@@ -151,8 +151,3 @@ package enum BodyTypes {
         }
     }
 }
-
-extension APIPackage {
-    static let authentication = APIPackage.custom(prefix: "io.k8s.api.authentication.v1.")
-    static let authorization = APIPackage.custom(prefix: "io.k8s.api.authorization.v1.")
-}

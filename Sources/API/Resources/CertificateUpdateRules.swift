@@ -62,35 +62,3 @@ extension CertificateRules {
         }
     }
 }
-
-extension Evaluation {
-    /// Who decides about requests, or signs them, must be allowed to do so for their signer
-    /// (CertificateApproval and CertificateSigning).
-    func checkSigner(
-        _ document: JSON, replacing old: JSON, _ target: ResourceTarget
-    ) throws(StatusError) {
-        let verb: String
-        switch target.subresource?.name {
-        case "approval": verb = "approve"
-        case "status":
-            guard document["status"]?["certificate"] != old["status"]?["certificate"]
-                || document["status"]?["conditions"] != old["status"]?["conditions"]
-            else { return }
-            verb = "sign"
-        default: return
-        }
-        let signer = old["spec"]?.text("signerName") ?? ""
-        let domain = signer.split(separator: "/").first.map { "\($0)/*" } ?? ""
-        let isAllowed = [signer, domain].contains { name in
-            authorizer.allows(
-                Action(
-                    verb: verb, group: target.resource.group, version: target.resource.version,
-                    resource: "signers", name: name),
-                for: user)
-        }
-        guard !isAllowed else { return }
-        throw StatusError.forbidden(
-            target.resource, target.name ?? "",
-            "user not permitted to \(verb) requests with signerName \(quotedText(signer))")
-    }
-}

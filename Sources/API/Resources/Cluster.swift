@@ -166,3 +166,20 @@ extension ResourceDefinition {
                 return [document.name, .string(holder), document.age(at: now)]
             }))
 }
+
+/// Pods may use every Secret of their namespace, unless their account has an annotation: then they
+/// get those alone that the account names.
+enum MountableSecrets {
+    static let annotation = "kubernetes.io/enforce-mountable-secrets"
+
+    @Sendable static func warnings(_ account: JSON, _ old: JSON?) -> [String] {
+        func isAnnotated(_ account: JSON?) -> Bool {
+            account?["metadata"]?["annotations"]?[annotation] != nil
+        }
+        guard isAnnotated(account), !isAnnotated(old) else { return [] }
+        return [
+            "metadata.annotations[\(annotation)]: deprecated in v1.32+; prefer separate namespaces "
+                + "to isolate access to mounted secrets"
+        ]
+    }
+}

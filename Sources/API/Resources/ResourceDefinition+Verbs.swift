@@ -289,3 +289,8 @@ extension JSON {
         return count
     }
 }
+
+extension Resource {
+    /// The type of Kubernetes that stands for all versions of the resource: `apps.Deployment`.
+    var goType: String { "\(group.isEmpty ? "core" : group.prefix { $0 != "." }).\(kind)" }
+}

@@ -20,8 +20,6 @@ package final class ResourceDefinition: Sendable {
     /// What a field selector may ask for besides `metadata.name` and `metadata.namespace`.
     package let selectableFields: [SelectableField]
     let strategy: ResourceStrategy
-    /// The plugins that hear of its writes, in their order.
-    let admission: [AdmissionPlugin]
     /// ``ResourceStrategy/blank``, with all that is on the way there.
     let blank: FieldSet
     /// Serves the texts that the Store holds.
@@ -67,7 +65,6 @@ package final class ResourceDefinition: Sendable {
         self.columns = columns
         self.selectableFields = selectableFields
         self.strategy = strategy
-        admission = AdmissionPlugin.chain(for: resource)
         blank = FieldSet(
             fields: (strategy.blank + ["metadata"]).flatMap { path in
                 let names = path.split(separator: ".").map(String.init)
@@ -262,3 +259,6 @@ struct DeletionStrategy: Sendable {
     /// Completes an object that begins to wait for its finalizers.
     var prepareForWaiting: @Sendable (inout JSON) -> Void = { _ in }
 }
+
+/// More are of no use to anybody, and each is a header.
+let warningsMax = 100

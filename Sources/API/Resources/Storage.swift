@@ -316,15 +316,3 @@ enum StorageRules {
         }
     }
 }
-
-extension AdmissionPlugin {
-    static let volumePhase = AdmissionPlugin(
-        resources: [.persistentVolumes],
-        onUpdate: { write, evaluation in
-            guard write.subresource == "status" else { return }
-            let before = write.old?["status"] ?? [:]
-            write.document.update("status") {
-                StorageRules.datePhase(of: &$0, replacing: before, at: evaluation.now)
-            }
-        })
-}

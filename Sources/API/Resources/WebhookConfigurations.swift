@@ -30,7 +30,6 @@ extension ResourceDefinition {
 /// What webhook configurations must look like beyond their schemas
 /// (`pkg/apis/admissionregistration/validation`).
 enum WebhookRules {
-    static let placeMissing = "exactly one of url or service is required"
     private static let operations = ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"]
     /// The versions of AdmissionReview that webhooks are asked in.
     static let reviewVersions = ["v1", "v1beta1"]
@@ -153,7 +152,9 @@ enum WebhookRules {
 
     static func validatePlace(_ place: JSON, _ v: inout Validation) {
         let (url, service) = (place["url"]?.string, place["service"])
-        guard (url == nil) != (service == nil) else { return v.required(placeMissing) }
+        guard (url == nil) != (service == nil) else {
+            return v.required(AdmissionregistrationV1.placeMissing)
+        }
         if let url { v.at("url") { validate(url: url, &$0) } }
         guard let service else { return }
         v.at("service") { v in

@@ -124,3 +124,12 @@ package enum Base64 {
         return digits * 3 / 4
     }
 }
+
+extension Substring {
+    var trimmedSpaces: String {
+        var rest = self
+        while rest.first == " " || rest.first == "\t" { rest = rest.dropFirst() }
+        while rest.last == " " || rest.last == "\t" { rest = rest.dropLast() }
+        return String(rest)
+    }
+}

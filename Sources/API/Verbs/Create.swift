@@ -197,29 +197,3 @@ struct Writes: Sendable {
         Commit(preconditions: preconditions, operations: operations, response: response)
     }
 }
-
-extension ResourceDefinition {
-    /// The document as the Store keeps it: without a version, names and labels early and managed
-    /// fields last in the metadata, so that a look at labels is short.
-    func stored(_ document: JSON) -> JSON {
-        var document = canonical(document)
-        guard let metadata = document["metadata"]?.object else { return document }
-        let first = [
-            "name", "generateName", "namespace", "uid", "generation", "creationTimestamp",
-            "deletionTimestamp", "deletionGracePeriodSeconds", "labels",
-        ]
-        var ordered = JSONObject()
-        for name in first {
-            if let value = metadata[name] { ordered[name] = value }
-        }
-        for (name, value) in metadata
-        where name != "managedFields" && name != "resourceVersion" && name != "selfLink"
-            && !first.contains(name)
-        {
-            ordered[name] = value
-        }
-        if let managed = metadata["managedFields"] { ordered["managedFields"] = managed }
-        document["metadata"] = .object(ordered)
-        return document
-    }
-}

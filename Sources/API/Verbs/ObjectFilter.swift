@@ -118,46 +118,6 @@ extension UInt8 {
     }
 }
 
-extension Document {
-    /// The stored text as a value.
-    var json: JSON { JSON(stored: bytes) }
-
-    /// The document as clients see it, with its `resourceVersion`; controllers and kubelets get it
-    /// in this form too, so that what they send back is conditional on it.
-    package var servedJSON: JSON { json.withResourceVersion(modRevision) }
-}
-
-extension ResourceDefinition {
-    /// Read without the rest of the document.
-    func labels(of document: Document) -> JSON {
-        renderer.labels(of: document).flatMap { try? JSON(parsing: $0, limits: .trusted) } ?? [:]
-    }
-
-    /// What a stored document holds in a field that selectors may name.
-    func selectableValue(
-        _ field: String, _ key: Key, _ document: @autoclosure () -> JSON
-    ) -> String {
-        switch field {
-        case "metadata.name": key.name
-        case "metadata.namespace": key.namespace
-        default: selectableValue(field, of: document()) ?? ""
-        }
-    }
-
-    func key(namespace: String, name: String) -> Key {
-        Key(
-            group: storage.group, resource: storage.plural,
-            namespace: resource.isNamespaced ? namespace : "", name: name)
-    }
-
-    func range(namespace: String) -> KeyRange {
-        namespace.isEmpty
-            ? .resource(group: storage.group, resource: storage.plural)
-            : .namespace(
-                group: storage.group, resource: storage.plural, namespace: namespace)
-    }
-}
-
 extension ObjectKey {
     package var storeKey: Key {
         Key(

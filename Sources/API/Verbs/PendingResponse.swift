@@ -85,18 +85,7 @@ package struct PendingResponse: Sendable {
     }
 }
 
-extension JSON {
-    func withResourceVersion(_ revision: Revision) -> JSON {
-        var document = self
-        document[path: ["metadata", "resourceVersion"]] = .string(revision.description)
-        return document
-    }
-}
-
 extension APIResponse {
-    /// More are of no use to anybody, and each is a header.
-    static let warningsMax = 100
-
     /// RFC 7234 §5.5, as Kubernetes sends them: code 299 and no agent, and each once.
     static func warningHeaders(_ warnings: [String]) -> [Header] {
         var told: Set<String> = []

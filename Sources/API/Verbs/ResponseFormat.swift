@@ -187,17 +187,3 @@ struct MediaRange {
         }
     }
 }
-
-extension Substring {
-    var trimmedSpaces: String {
-        var rest = self
-        while rest.first == " " || rest.first == "\t" { rest = rest.dropFirst() }
-        while rest.last == " " || rest.last == "\t" { rest = rest.dropLast() }
-        return String(rest)
-    }
-}
-
-extension Resource {
-    /// The type of Kubernetes that stands for all versions of the resource: `apps.Deployment`.
-    var goType: String { "\(group.isEmpty ? "core" : group.prefix { $0 != "." }).\(kind)" }
-}

@@ -255,3 +255,22 @@ struct ContainerStreams: Sendable {
                     + "\(names), or SPDY/3.1"))
     }
 }
+
+extension StreamSession {
+    /// Carries bytes both ways until either side ends.
+    static func splice(
+        _ source: ByteSource, _ reader: inout TunnelReader, _ writer: TunnelWriter,
+        _ send: @Sendable ([UInt8]) async throws -> Void
+    ) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                for await bytes in source.stream {
+                    source.didTake(bytes)
+                    try await writer.write(bytes)
+                }
+            }
+            while let bytes = try await reader.next() { try await send(bytes) }
+            group.cancelAll()
+        }
+    }
+}

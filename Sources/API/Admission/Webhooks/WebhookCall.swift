@@ -37,3 +37,10 @@ package enum WebhookAnswer: Sendable, Equatable {
     /// There was no answer; why, in words.
     case failed(String)
 }
+
+/// Why a webhook's answer is none. Its `failurePolicy` says what follows from it.
+struct WebhookFault: Error, Equatable {
+    var words: String
+
+    init(_ words: String) { self.words = words }
+}

@@ -2,13 +2,6 @@ import Base
 import JSON
 import Objects
 
-/// Why a webhook's answer is none. Its `failurePolicy` says what follows from it.
-struct WebhookFault: Error, Equatable {
-    var words: String
-
-    init(_ words: String) { self.words = words }
-}
-
 /// What a webhook decided (`admission.k8s.io`, AdmissionResponse).
 struct WebhookResponse {
     let json: JSON

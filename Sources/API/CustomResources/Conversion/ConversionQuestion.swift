@@ -189,11 +189,6 @@ struct ConversionQuestion: Sendable {
 }
 
 extension JSON {
-    /// A text of the Store as a value. It is well-formed, so null never comes out of it.
-    init(stored text: [UInt8]) {
-        self = (try? JSON(parsing: text, limits: .trusted)) ?? .null
-    }
-
     /// The type that Go has for the value.
     fileprivate var goType: String {
         switch self {

@@ -30,14 +30,6 @@ final class ConversionWebhook: Sendable {
         self.memory = memory
         self.completed = completed
     }
-
-    /// A text as another version has it; nil when the webhook must be asked first.
-    func known(
-        _ text: [UInt8], as target: ResourceDefinition, _ answers: WebhookAnswers?
-    ) throws(StatusError) -> [UInt8]? {
-        let wanted = WantedText(resource: target.resource, revision: revision, text: text)
-        return try answers?.conversion(of: wanted)?.get() ?? memory[wanted]
-    }
 }
 
 /// The text of an object and the version in which it is wanted.

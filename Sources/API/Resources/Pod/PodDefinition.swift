@@ -93,13 +93,3 @@ extension ResourceDefinition {
         return min(asked ?? pod.terminationGracePeriodSeconds, 1 << 31)
     }
 }
-
-extension AdmissionPlugin {
-    /// What the plugins before it add may change the class that a Pod is in.
-    static let qualityOfService = AdmissionPlugin(
-        resources: [.pods],
-        onCreate: { write, _ in
-            let name = PodDefaults.qosClass(write.document["spec"] ?? [:])
-            write.document[path: ["status", "qosClass"]] = .string(name)
-        })
-}

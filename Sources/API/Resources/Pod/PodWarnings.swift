@@ -42,7 +42,7 @@ struct PodWarnings {
 
     /// Adds a warning that names no field.
     mutating func add(_ text: String) {
-        if texts.count < APIResponse.warningsMax { texts.append(text) }
+        if texts.count < warningsMax { texts.append(text) }
     }
 
     private mutating func look() {

@@ -2,6 +2,8 @@ import JSON
 
 /// Which webhooks judge writes, and which may change them first.
 extension AdmissionregistrationV1 {
+    static let placeMissing = "exactly one of url or service is required"
+
     static let mutatingWebhookConfiguration = ObjectSchema(
         .admissionregistration, "MutatingWebhookConfiguration",
         "Webhooks that may change what is written, and refuse it."
@@ -41,7 +43,7 @@ extension AdmissionregistrationV1 {
             required: true, missing: "must specify one of v1, v1beta1"),
         Field(
             "clientConfig", .object(webhookClientConfig), "Where the webhook is.", required: true,
-            missing: WebhookRules.placeMissing),
+            missing: placeMissing),
         Field(
             "failurePolicy", .choice(["Fail", "Ignore"]),
             "What becomes of a write when the webhook does not answer.", default: "Fail"),

@@ -1,0 +1,28 @@
+import Base
+import JSON
+
+/// Which class is that of objects that name none.
+enum DefaultClass {
+    /// Either annotation will do; the second one is that of old charts.
+    static let ofStorage = [
+        "storageclass.kubernetes.io/is-default-class",
+        "storageclass.beta.kubernetes.io/is-default-class",
+    ]
+    static let ofIngress = ["ingressclass.kubernetes.io/is-default-class"]
+
+    /// Few texts need to be read to know that they say no such thing.
+    static let mark = ByteSearch(for: Array("/is-default-class".utf8))
+}
+
+extension JSON {
+    func isDefaultClass(by annotations: [String]) -> Bool {
+        let present = self["metadata"]?["annotations"] ?? [:]
+        return annotations.contains { present.text($0) == "true" }
+    }
+
+    /// The cell of a class' name, which says whether it is the default.
+    func nameOfClass(markedBy annotations: [String]) -> JSON {
+        let name = self["metadata"]?.text("name") ?? ""
+        return .string(isDefaultClass(by: annotations) ? name + " (default)" : name)
+    }
+}
