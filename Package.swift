@@ -7,24 +7,13 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("InternalImportsByDefault"),
 ]
 
-/// A room of the product: its sources are in `Sources/<name>`.
-func room(
-    _ name: String, uses rooms: [String], and products: [Target.Dependency] = [],
-    with extraSettings: [SwiftSetting] = []
-) -> Target {
-    .target(
-        name: name, dependencies: rooms.map { .byName(name: $0) } + products,
-        exclude: name == "Shell" ? ["CRI/Protocol"] : [],
-        swiftSettings: settings + extraSettings)
-}
-
 /// One thread runs a simulated world. To look for overlapping accesses to it while it runs, as
 /// debug builds do, would take a twentieth of the time.
 let unwatchedAccesses = SwiftSetting.unsafeFlags(
     ["-enforce-exclusivity=unchecked"], .when(configuration: .release))
 
-/// To optimise the tests themselves would double the time that they take to compile.
-let plainTests = SwiftSetting.unsafeFlags(["-Onone"], .when(configuration: .release))
+/// For code that runs once, such as tests and declarations: optimizing it only slows the build.
+let unoptimized = SwiftSetting.unsafeFlags(["-Onone"], .when(configuration: .release))
 
 /// Puts Swift's runtime into the program: machines without a toolchain run it, and calls into the
 /// runtime are quicker. Modules ask for the shared libraries alone, so what those bring is named.
@@ -36,55 +25,145 @@ let selfContained: [LinkerSetting] =
         "swift_RegexParser", "swift_StringProcessing",
     ].map { .linkedLibrary($0) }
 
-/// The tests of one room, in `Tests/<name>Tests`.
-func tests(_ name: String, uses rooms: [String], and products: [Target.Dependency] = []) -> Target {
-    .testTarget(
-        name: "\(name)Tests", dependencies: rooms.map { .byName(name: $0) } + products,
-        exclude: ["API": ["Fixtures"], "Journey": ["Clients"]][name] ?? [],
-        swiftSettings: settings + [plainTests])
+/// Set `PODMESH_SYMBOLS` to keep the symbol table for a profiler or debugger.
+let stripped: [LinkerSetting] =
+    Context.environment["PODMESH_SYMBOLS"] == nil
+    ? [.unsafeFlags(["-Xlinker", "--strip-all"], .when(configuration: .release))] : []
+
+/// The products of other packages that targets may use.
+let products: [String: [String]] = [
+    "swift-nio": [
+        "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket", "NIOTLS", "NIOConcurrencyHelpers",
+        "NIOEmbedded",
+    ],
+    "swift-nio-http2": ["NIOHTTP2"],
+    "swift-nio-ssl": ["NIOSSL"],
+    "swift-certificates": ["X509"],
+    "swift-crypto": ["Crypto"],
+    "swift-log": ["Logging"],
+    "swift-protobuf": ["SwiftProtobuf"],
+    "grpc-swift-2": ["GRPCCore"],
+    "grpc-swift-nio-transport": ["GRPCNIOTransportHTTP2Posix"],
+    "grpc-swift-protobuf": ["GRPCProtobuf"],
+    "Yams": ["Yams"],
+    "swift-argument-parser": ["ArgumentParser"],
+]
+
+func dependency(_ name: String) -> Target.Dependency {
+    let package = products.first { $0.value.contains(name) }?.key
+    return package.map { .product(name: name, package: $0) } ?? .target(name: name)
 }
 
-let nio: [Target.Dependency] = [
-    .product(name: "NIOCore", package: "swift-nio"),
-    .product(name: "NIOPosix", package: "swift-nio"),
-    .product(name: "NIOHTTP1", package: "swift-nio"),
-    .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-    .product(name: "NIOWebSocket", package: "swift-nio"),
-    .product(name: "NIOTLS", package: "swift-nio"),
-    .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
-    .product(name: "NIOSSL", package: "swift-nio-ssl"),
-]
-let shellProducts: [Target.Dependency] =
-    nio + [
-        .product(name: "X509", package: "swift-certificates"),
-        .product(name: "Crypto", package: "swift-crypto"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-        .product(name: "GRPCCore", package: "grpc-swift-2"),
-        .product(name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport"),
-        .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
-        .product(name: "Yams", package: "Yams"),
-    ]
+/// A library in `Sources/<name>`. It may also import what the targets that it uses import.
+func library(
+    _ name: String, uses names: [String], exclude: [String] = [], with extra: [SwiftSetting] = []
+) -> Target {
+    .target(
+        name: name, dependencies: names.map(dependency), exclude: exclude,
+        swiftSettings: settings + extra)
+}
 
-/// Channels whose time is the test's.
-let embedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
-let fuzzProducts: [Target.Dependency] = [
-    .product(name: "NIOCore", package: "swift-nio"),
-    embedded,
-    .product(name: "NIOWebSocket", package: "swift-nio"),
+func tests(_ name: String, uses names: [String], exclude: [String] = []) -> Target {
+    .testTarget(
+        name: "\(name)Tests", dependencies: names.map(dependency), exclude: exclude,
+        swiftSettings: settings + [unoptimized])
+}
+
+// docs/internals/architecture.md describes each target. A target uses only those above it.
+var targets: [Target] = [
+    .systemLibrary(name: "CSodium", pkgConfig: "libsodium"),
+    .systemLibrary(name: "CZlib"),
+    .target(name: "CEmptyICUData"),
+
+    // Cores: they decide, and do no I/O.
+    library("Base", uses: []),
+    library("JSON", uses: []),
+    library("Patterns", uses: []),
+    library("APISchema", uses: ["Base", "JSON"]),
+    library("APITypes", uses: ["APISchema"], with: [unoptimized]),
+    library("Objects", uses: ["APISchema"]),
+    library("Expressions", uses: ["Objects", "Patterns"]),
+    library("Gossip", uses: ["Base", "CSodium"]),
+    library("Raft", uses: ["Base"]),
+    library("Store", uses: ["Base"]),
+    library("APIResources", uses: ["APITypes", "Expressions", "Store"]),
+    library("APIServer", uses: ["APIResources"]),
+    library("Control", uses: ["Objects"]),
+    library("Kubelet", uses: ["Objects"]),
+    library("Services", uses: ["Gossip"]),
+    library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
+    library("Simulator", uses: ["Daemon"], with: [unwatchedAccesses]),
+
+    // Shells: they do the I/O.
+    library("HostSystem", uses: ["Kubelet", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
+    library("OutboundHTTP", uses: ["Kubelet", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+    library("YAML", uses: ["JSON", "Yams"]),
+    library("NodeConfiguration", uses: ["OutboundHTTP", "Raft", "Yams"]),
+    library("Disk", uses: ["Gossip", "HostSystem", "Raft", "Store"]),
+    library(
+        "ContainerRuntime",
+        uses: [
+            "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostSystem", "OutboundHTTP",
+            "SwiftProtobuf",
+        ], exclude: ["Protocol"]),
+    library("PKI", uses: ["Crypto", "Daemon", "Disk", "NIOSSL", "X509"]),
+    library("NodeMetrics", uses: ["Daemon", "HostSystem"]),
+    library(
+        "HTTP",
+        uses: ["CZlib", "NIOHTTP2", "NIOTLS", "NIOWebSocket", "NodeMetrics", "OutboundHTTP", "PKI"]),
+    library("PeerTransport", uses: ["HTTP"]),
+    library("HostNetwork", uses: ["HTTP", "NodeConfiguration"]),
+    library("ClusterSetup", uses: ["NodeConfiguration", "PKI"]),
+    library(
+        "DaemonProcess",
+        uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork", "PeerTransport", "YAML"]),
+    library("ClusterAdmin", uses: ["DaemonProcess"]),
+
+    library("Bench", uses: ["ClusterAdmin", "Simulator"]),
+    library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
+    .executableTarget(
+        name: "podmesh",
+        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData"].map(dependency),
+        swiftSettings: settings, linkerSettings: selfContained + stripped),
+    .executableTarget(
+        name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),
+        swiftSettings: settings),
+
+    tests("Base", uses: ["Base"]),
+    tests("JSON", uses: ["Base", "JSON"]),
+    tests("Patterns", uses: ["Patterns"]),
+    tests("Objects", uses: ["Objects"]),
+    tests("Expressions", uses: ["Expressions"]),
+    tests("Gossip", uses: ["Gossip"]),
+    tests("Raft", uses: ["Raft"]),
+    tests("Store", uses: ["Store"]),
+    tests("API", uses: ["APIServer"], exclude: ["Fixtures"]),
+    tests("Control", uses: ["Control"]),
+    tests("Kubelet", uses: ["Kubelet"]),
+    tests("Services", uses: ["Services"]),
+    tests("Daemon", uses: ["Daemon"]),
+    tests("Simulator", uses: ["Simulator"]),
+    tests("Shell", uses: ["ClusterAdmin", "NIOEmbedded"]),
+    tests("Bench", uses: ["Bench"]),
+    tests("Fuzz", uses: ["Fuzz"]),
+    tests("Tidy", uses: []),
+    tests("Journey", uses: [], exclude: ["Clients"]),
 ]
 
-let cores = [
-    "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store", "API",
-    "Control", "Kubelet", "Services",
-]
+// SwiftPM builds all test targets to run one. `PODMESH_TEST_TARGET=RaftTests swift test` builds
+// only that one and what it uses.
+if let only = Context.environment["PODMESH_TEST_TARGET"] {
+    var needed: Set<String> = [only]
+    for target in targets.reversed() where needed.contains(target.name) {
+        for case .targetItem(let name, _) in target.dependencies { needed.insert(name) }
+    }
+    targets.removeAll { !needed.contains($0.name) }
+}
 
 let package = Package(
     name: "podmesh",
-    products: [
-        .executable(name: "podmesh", targets: ["podmesh"]),
-        .executable(name: "podmesh-fuzz", targets: ["podmesh-fuzz"]),
-    ],
+    products: targets.filter { $0.type == .executable }
+        .map { .executable(name: $0.name, targets: [$0.name]) },
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-http2.git", from: "1.46.0"),
@@ -99,57 +178,5 @@ let package = Package(
         .package(url: "https://github.com/grpc/grpc-swift-protobuf.git", from: "2.4.1"),
         .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.2"),
     ],
-    targets: [
-        // Every room may use the rooms above it and no others; DESIGN draws the picture.
-        .systemLibrary(name: "CSodium", pkgConfig: "libsodium"),
-        room("Base", uses: []),
-        room("JSON", uses: ["Base"]),
-        room("Patterns", uses: []),
-        room("Objects", uses: ["Base", "JSON"]),
-        room("Expressions", uses: ["Base", "JSON", "Patterns", "Objects"]),
-        room("Gossip", uses: ["Base", "CSodium"]),
-        room("Raft", uses: ["Base"]),
-        room("Store", uses: ["Base"]),
-        room("API", uses: ["Base", "JSON", "Patterns", "Objects", "Expressions", "Store"]),
-        room("Control", uses: ["Base", "JSON", "Objects"]),
-        room("Kubelet", uses: ["Base", "JSON", "Objects"]),
-        room("Services", uses: ["Base", "Gossip"]),
-        room("Daemon", uses: cores),
-        room("Simulator", uses: cores + ["Daemon"], with: [unwatchedAccesses]),
-        room("Shell", uses: cores + ["Daemon"], and: shellProducts),
-        room("Bench", uses: cores + ["Daemon", "Simulator", "Shell"], and: nio),
-        room("Fuzz", uses: cores + ["Daemon", "Simulator", "Shell"], and: fuzzProducts),
-        .executableTarget(
-            name: "podmesh-fuzz",
-            dependencies: ["Base", "Fuzz"] + [
-                .product(name: "ArgumentParser", package: "swift-argument-parser")
-            ],
-            swiftSettings: settings),
-        .executableTarget(
-            name: "podmesh",
-            dependencies: ["Base", "JSON", "Daemon", "Simulator", "Shell", "Bench"] + [
-                .product(name: "ArgumentParser", package: "swift-argument-parser")
-            ],
-            swiftSettings: settings, linkerSettings: selfContained),
-
-        tests("Base", uses: ["Base"]),
-        tests("JSON", uses: ["Base", "JSON"]),
-        tests("Patterns", uses: ["Patterns"]),
-        tests("Objects", uses: ["Base", "JSON", "Objects", "API"]),
-        tests("Expressions", uses: ["Base", "JSON", "Objects", "Expressions"]),
-        tests("Gossip", uses: ["Base", "Gossip"]),
-        tests("Raft", uses: ["Base", "Raft"]),
-        tests("Store", uses: ["Base", "Store"]),
-        tests("API", uses: ["Base", "JSON", "Objects", "Store", "API"]),
-        tests("Control", uses: ["Base", "JSON", "Objects", "Control"]),
-        tests("Kubelet", uses: ["Base", "JSON", "Objects", "Kubelet"]),
-        tests("Services", uses: ["Base", "Gossip", "Services"]),
-        tests("Daemon", uses: cores + ["Daemon"]),
-        tests("Simulator", uses: cores + ["Daemon", "Simulator"]),
-        tests("Shell", uses: cores + ["Daemon", "Shell"], and: shellProducts + [embedded]),
-        tests("Bench", uses: cores + ["Daemon", "Simulator", "Shell", "Bench"], and: nio),
-        tests("Fuzz", uses: ["Base", "Fuzz"]),
-        tests("Tidy", uses: []),
-        tests("Journey", uses: []),
-    ],
+    targets: targets,
     swiftLanguageModes: [.v6])

@@ -1,5 +1,5 @@
 import Foundation
-import Shell
+import HostSystem
 
 /// Requests through TLS to real daemons, from a process of its own.
 ///

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import Shell
+import HostSystem
 
 /// The first lines of every report: what ran, where and when.
 package enum BenchHeader {

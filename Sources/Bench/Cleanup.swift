@@ -1,7 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
-import Shell
+import HostSystem
 import Synchronization
 
 /// What must be undone when a bench ends, however it ends: child processes, network namespaces,

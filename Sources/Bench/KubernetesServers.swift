@@ -1,5 +1,5 @@
 import Foundation
-import Shell
+import PKI
 
 /// Kubernetes' control plane in one namespace: etcd, API server, controller manager and scheduler,
 /// with their defaults. Its certificates are those of a podmesh that never runs, so that TLS costs

@@ -2,7 +2,7 @@ import Base
 import Foundation
 import Glibc
 import Gossip
-import Shell
+import HostSystem
 
 /// A member of a mesh and nothing else, for measurements: ``GossipCore`` and ``DatagramSealer``
 /// on one UDP socket, without a daemon around them. Every agent derives the keys of all from one

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import Shell
+import HostSystem
 
 /// Real processes that die: agents of podmesh and of Serf beside each other, one of each in every
 /// namespace.

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import Shell
+import NodeConfiguration
 
 /// A cluster of this machine alone, and Pods that are made through its API.
 struct PodServer: Sendable {

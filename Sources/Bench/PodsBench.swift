@@ -1,7 +1,9 @@
 import Base
+import ContainerRuntime
 import Foundation
+import HostNetwork
 import Kubelet
-import Shell
+import NodeConfiguration
 
 /// The start of many Pods at once through podmesh, beside the same Pods made by driving the
 /// container runtime directly, with the same concurrency and in the same run.

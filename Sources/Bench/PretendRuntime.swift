@@ -1,6 +1,7 @@
 import Base
+import ContainerRuntime
 import Foundation
-import Shell
+import HostSystem
 import Synchronization
 
 /// A container runtime that runs nothing: it answers what a kubelet asks at once and from memory,

@@ -1,8 +1,8 @@
+import ContainerRuntime
 import NIOCore
 import NIOHTTP1
 import NIOHTTP2
 import NIOPosix
-import Shell
 
 /// Serves a ``PretendRuntime`` as gRPC over HTTP/2 on a unix socket.
 struct PretendRuntimeServer: Sendable {

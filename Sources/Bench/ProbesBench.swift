@@ -1,7 +1,7 @@
 import Base
 import Foundation
 import JSON
-import Shell
+import NodeConfiguration
 
 /// What many Pods cost a daemon whose containers are probed by a command each second, and how
 /// soon the API tells of a container's end.

@@ -1,5 +1,4 @@
 import Foundation
-import Shell
 
 /// Writes and linearizable reads through the log, beside etcd.
 ///

@@ -1,5 +1,6 @@
+import ClusterAdmin
 import Foundation
-import Shell
+import NodeConfiguration
 
 /// A cluster of one kind, running in namespaces, and how the load client reaches its leader.
 protocol RaftServers: Sendable {

@@ -1,8 +1,8 @@
 import Base
+import ContainerRuntime
 import Dispatch
 import Foundation
 import Kubelet
-import Shell
 
 /// Pods that are made by driving the container runtime, with nothing in between: a sandbox, and a
 /// container that is created and started in it.

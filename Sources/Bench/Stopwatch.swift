@@ -1,5 +1,5 @@
 import Base
-import Shell
+import HostSystem
 
 /// Measures spans of the machine's monotonic clock.
 package struct Stopwatch: Sendable {

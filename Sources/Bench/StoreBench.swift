@@ -1,5 +1,5 @@
 import Base
-import Shell
+import HostSystem
 import Store
 
 /// The Store: in a process of its own kind, behind a real daemon, and beside etcd.

@@ -1,7 +1,9 @@
 import Base
+import ClusterAdmin
+import Disk
 import Foundation
 import Glibc
-import Shell
+import HostSystem
 import Store
 
 /// A real daemon of one machine, without a container runtime, whose Store holds the documents

@@ -1,6 +1,5 @@
 import Foundation
 import Glibc
-import Shell
 
 /// How often a second the machine's disk makes an appended block durable: the floor under every
 /// write that is acknowledged alone.

@@ -1,4 +1,4 @@
-import API
+import APIServer
 import Base
 package import JSON
 package import Kubelet

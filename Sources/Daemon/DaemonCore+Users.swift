@@ -1,4 +1,4 @@
-package import API
+package import APIServer
 package import Base
 import Store
 

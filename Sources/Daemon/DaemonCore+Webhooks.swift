@@ -1,4 +1,5 @@
-import API
+import APIResources
+import APIServer
 import Base
 
 /// Writes that webhooks must be asked about wait in the table like all others.

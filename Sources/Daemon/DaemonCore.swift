@@ -1,4 +1,5 @@
-import API
+import APIResources
+import APIServer
 package import Base
 import Control
 package import Gossip

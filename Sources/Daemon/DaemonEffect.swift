@@ -1,4 +1,5 @@
-package import API
+package import APIResources
+package import APIServer
 package import Base
 package import Control
 package import Gossip

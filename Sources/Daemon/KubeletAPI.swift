@@ -1,4 +1,4 @@
-package import API
+package import APIServer
 package import JSON
 package import Kubelet
 import Objects

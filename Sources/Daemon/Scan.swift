@@ -1,4 +1,4 @@
-package import API
+package import APIServer
 import Base
 import Objects
 import Store

@@ -1,3 +1,4 @@
+package import APISchema
 package import JSON
 
 /// A view of `v1.Pod`.

@@ -1,3 +1,4 @@
+import APISchema
 package import Base
 package import JSON
 

@@ -1,3 +1,4 @@
+package import APISchema
 package import JSON
 
 /// An amount of one resource and the notation in which it is written, so that a sum is printed as

@@ -1,4 +1,4 @@
-import API
+import APIResources
 package import Base
 import Daemon
 package import JSON

@@ -1,4 +1,3 @@
-import API
 package import Base
 package import JSON
 package import Objects

@@ -1,7 +1,14 @@
 import ArgumentParser
 import Base
+import ClusterAdmin
+import ClusterSetup
+import ContainerRuntime
+import DaemonProcess
+import Disk
 import Foundation
-import Shell
+import HostSystem
+import NodeConfiguration
+import PKI
 
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClusterAdmin
 import Foundation
-import Shell
 
 extension OutputForm: ExpressibleByArgument {}
 

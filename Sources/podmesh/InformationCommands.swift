@@ -1,5 +1,8 @@
 import ArgumentParser
-import Shell
+import ClusterAdmin
+import DaemonProcess
+import HostSystem
+import NodeConfiguration
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
 import JSON
-import Shell
+import YAML
 
 /// Documents that a user wrote.
 enum Manifests {

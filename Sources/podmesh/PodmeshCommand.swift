@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
-import Shell
+import HostSystem
+import NodeConfiguration
 
 @main
 struct PodmeshCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import Shell
+import HostSystem
 import Simulator
 
 /// What a worker does: a task a line comes in, a result a line goes out. A worker that traps takes

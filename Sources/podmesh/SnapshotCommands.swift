@@ -1,7 +1,10 @@
 import ArgumentParser
 import Base
+import ClusterAdmin
+import Disk
 import Foundation
-import Shell
+import HostSystem
+import NodeConfiguration
 
 struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,5 @@
 import Foundation
-import Shell
+import HostSystem
 
 /// What a seed belongs to: seeds do the same only as long as the code is the same.
 enum SourceCommit {

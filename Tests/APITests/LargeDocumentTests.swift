@@ -1,4 +1,6 @@
-import API
+import APIResources
+import APISchema
+import APIServer
 import Base
 import JSON
 import Objects

@@ -1,4 +1,4 @@
-import API
+import APIServer
 import Base
 import JSON
 import Objects

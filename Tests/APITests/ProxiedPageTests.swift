@@ -1,4 +1,4 @@
-import API
+import APIServer
 import Testing
 
 @Suite("Links of proxied pages")

@@ -1,4 +1,5 @@
-import API
+import APISchema
+import APIServer
 import Base
 import JSON
 import Objects

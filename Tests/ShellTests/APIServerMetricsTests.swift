@@ -1,6 +1,6 @@
-import API
+import APIServer
 import Base
-import Shell
+import NodeMetrics
 import Store
 import Testing
 

@@ -1,6 +1,10 @@
 import Base
+import ClusterSetup
+import Disk
 import Foundation
-import Shell
+import HostSystem
+import NodeConfiguration
+import PKI
 import Testing
 
 /// What an operator sees when a command cannot do its work.

@@ -1,6 +1,8 @@
+import DaemonProcess
 import Foundation
+import HostSystem
 import Logging
-import Shell
+import NodeConfiguration
 import Testing
 
 @Suite struct AuditLogTests {

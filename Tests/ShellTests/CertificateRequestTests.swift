@@ -2,7 +2,7 @@ import Base
 import Crypto
 import Foundation
 import JSON
-import Shell
+import PKI
 import SwiftASN1
 import Testing
 import X509

@@ -1,7 +1,7 @@
 import Dispatch
+import HostSystem
 import Kubelet
 import Objects
-import Shell
 import Testing
 
 @Suite struct ClaimedFileSystemsTests {

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import Shell
+import PKI
 import Testing
 
 @Suite struct ClientCertificateTests {

@@ -1,4 +1,5 @@
-import Shell
+import ContainerRuntime
+import DaemonProcess
 import Testing
 
 @Suite struct CommandProtocolTests {

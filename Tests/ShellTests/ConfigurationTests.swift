@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import Shell
+import NodeConfiguration
 import Testing
 
 struct ConfigurationTests {

@@ -1,8 +1,8 @@
+import HostNetwork
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Services
-import Shell
 import Testing
 
 @Suite struct DNSServerTests {

@@ -1,5 +1,5 @@
+import DaemonProcess
 import Foundation
-import Shell
 import Testing
 
 @Suite("files that leave a folder")

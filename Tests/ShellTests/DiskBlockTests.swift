@@ -1,6 +1,7 @@
 import Base
+import Disk
 import Glibc
-import Shell
+import HostSystem
 import Testing
 
 /// Small frames are written as whole blocks, past the page cache; large ones plainly.

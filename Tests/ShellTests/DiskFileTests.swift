@@ -1,6 +1,7 @@
 import Base
+import Disk
 import Glibc
-import Shell
+import HostSystem
 import Testing
 
 @Suite struct DiskFileTests {

@@ -1,5 +1,5 @@
 import Glibc
-import Shell
+import HostSystem
 import Synchronization
 import Testing
 

@@ -1,5 +1,6 @@
+import Disk
 import Glibc
-import Shell
+import HostSystem
 import Testing
 
 @Suite struct DiskLogTests {

@@ -1,8 +1,9 @@
 import Base
+import Disk
 import Dispatch
 import Glibc
+import HostSystem
 import Raft
-import Shell
 import Synchronization
 import Testing
 

@@ -1,6 +1,10 @@
 import Base
+import ClusterSetup
+import Disk
 import Glibc
-import Shell
+import HostSystem
+import NodeConfiguration
+import PKI
 import Synchronization
 import Testing
 

@@ -1,6 +1,7 @@
+import Disk
 import Dispatch
 import Glibc
-import Shell
+import HostSystem
 import Testing
 
 @Suite struct DiskWriterTests {

@@ -1,6 +1,7 @@
 import Base
+import ContainerRuntime
 import Foundation
-import Shell
+import HostSystem
 import Synchronization
 import Testing
 

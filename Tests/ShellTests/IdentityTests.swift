@@ -1,6 +1,9 @@
 import Base
+import ClusterSetup
 import Foundation
-import Shell
+import HostSystem
+import NodeConfiguration
+import PKI
 import Testing
 
 struct IdentityTests {

@@ -1,8 +1,9 @@
 import Base
+import HostSystem
 import JSON
 import Kubelet
+import NodeMetrics
 import Objects
-import Shell
 import Testing
 
 @Suite struct KubeletMetricsTests {

@@ -1,8 +1,13 @@
 import Base
+import ClusterSetup
+import DaemonProcess
 import Gossip
+import HTTP
+import HostSystem
 import NIOCore
 import NIOEmbedded
-import Shell
+import NodeConfiguration
+import PKI
 import Testing
 
 /// What a machine proves itself with to others.

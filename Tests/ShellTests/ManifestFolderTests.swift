@@ -1,4 +1,5 @@
-import Shell
+import DaemonProcess
+import HostSystem
 import Testing
 
 @Suite struct ManifestFolderTests {

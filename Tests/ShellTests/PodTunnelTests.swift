@@ -1,6 +1,6 @@
 import Base
 import Daemon
-import Shell
+import HostNetwork
 import Testing
 
 @Suite struct PodTunnelTests {

@@ -1,6 +1,6 @@
 import Foundation
+import HostSystem
 import Kubelet
-import Shell
 import Testing
 
 /// What Pods are told of the machine's own resolv.conf.

@@ -1,5 +1,5 @@
 import Daemon
-import Shell
+import HostNetwork
 import Testing
 
 @Suite struct RouteTableTests {

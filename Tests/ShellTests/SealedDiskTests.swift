@@ -1,7 +1,8 @@
 import Base
+import Disk
 import Glibc
 import Gossip
-import Shell
+import HostSystem
 import Testing
 
 @Suite struct SealedDiskTests {

@@ -1,7 +1,10 @@
 import Base
+import ClusterAdmin
+import Disk
 import Foundation
+import HostSystem
+import PKI
 import Raft
-import Shell
 import Store
 import Testing
 

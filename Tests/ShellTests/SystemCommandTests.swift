@@ -1,5 +1,5 @@
 import Base
-import Shell
+import HostSystem
 import Testing
 
 @Suite struct SystemCommandTests {

@@ -1,5 +1,5 @@
 import Base
-import Shell
+import DaemonProcess
 import Testing
 
 @Suite struct TurnPacerTests {

@@ -1,6 +1,6 @@
+import HTTP
 import NIOCore
 import NIOWebSocket
-import Shell
 import Testing
 
 @Suite struct WebSocketMessagesTests {

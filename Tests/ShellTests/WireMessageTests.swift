@@ -1,6 +1,7 @@
 import Base
+import ContainerRuntime
+import HostSystem
 import Kubelet
-import Shell
 import Testing
 
 @Suite struct WireMessageTests {

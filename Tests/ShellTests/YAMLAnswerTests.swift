@@ -1,6 +1,6 @@
 import JSON
-import Shell
 import Testing
+import YAML
 
 /// What is written as YAML is read by libyaml as what it was.
 @Suite("YAML answers")

@@ -1,6 +1,6 @@
 import JSON
-import Shell
 import Testing
+import YAML
 
 /// Manifests in YAML mean what they mean to Kubernetes (`sigs.k8s.io/yaml`).
 @Suite("YAML bodies")

@@ -4,8 +4,9 @@ import Testing
 /// What a core must not do, by the words that would do it.
 @Suite struct CoreTests {
     private static let pureRooms = [
-        "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store", "API",
-        "Control", "Kubelet", "Services", "Daemon", "Simulator",
+        "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store",
+        "APISchema", "APITypes", "APIResources", "APIServer", "Control", "Kubelet",
+        "Services", "Daemon", "Simulator",
     ]
 
     private struct Ban: Sendable {

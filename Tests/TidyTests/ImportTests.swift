@@ -1,51 +1,77 @@
 import Foundation
 import Testing
 
-/// DESIGN §3 as a table: what each room may import. An arrow only points to a row above.
+/// What each target may import. A target only uses those above it.
 @Suite struct ImportTests {
-    private static let cores = [
-        "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store", "API",
-        "Control", "Kubelet", "Services",
+    private static let objects = ["Base", "JSON", "APISchema", "APITypes", "Objects"]
+    private static let api = objects + ["Patterns", "Expressions", "Store", "Synchronization"]
+    private static let cores =
+        objects + [
+            "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
+            "Control", "Kubelet", "Services",
+        ]
+
+    private static let shells = [
+        "HostSystem", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk", "ContainerRuntime",
+        "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork", "ClusterSetup",
+        "DaemonProcess", "ClusterAdmin",
     ]
 
-    private static let allowed: [String: [String]] = [
+    private static let libraries = [
+        "Foundation", "FoundationEssentials", "Glibc", "Dispatch", "Synchronization", "NIOCore",
+        "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOWebSocket", "NIOTLS", "NIOSSL",
+        "NIOConcurrencyHelpers", "X509", "SwiftASN1", "Crypto", "Logging", "SwiftProtobuf",
+        "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "Yams", "CZlib",
+    ]
+
+    private static let allowed: [String: [String]] = allowedInCores.merging(
+        shells.enumerated().map { ($1, cores + ["Daemon"] + libraries + shells[..<$0]) }
+            + allowedInPrograms
+    ) { $1 }
+
+    private static let allowedInCores: [String: [String]] = [
         "Base": [],
         "JSON": ["Base"],
         "Patterns": [],
+        "APISchema": ["Base", "JSON"],
+        "APITypes": ["Base", "JSON", "APISchema"],
         // A Mutex keeps the resources, of which each is made once.
-        "Objects": ["Base", "JSON", "Synchronization"],
-        "Expressions": ["Base", "JSON", "Patterns", "Objects"],
+        "Objects": objects + ["Synchronization"],
+        "Expressions": objects + ["Patterns"],
         "Gossip": ["Base", "CSodium"],
         "Raft": ["Base"],
         "Store": ["Base"],
-        // A Mutex keeps what is rendered once of the OpenAPI documents.
-        "API": [
-            "Base", "JSON", "Patterns", "Objects", "Expressions", "Store", "Synchronization",
-        ],
-        "Control": ["Base", "JSON", "Objects"],
-        "Kubelet": ["Base", "JSON", "Objects"],
+        "APIResources": api,
+        "APIServer": api + ["APIResources"],
+        "Control": objects,
+        "Kubelet": objects,
         "Services": ["Base", "Gossip"],
         "Daemon": cores,
         "Simulator": cores + ["Daemon"],
-        "Shell": cores + [
-            "Daemon", "Foundation", "FoundationEssentials", "Glibc", "Dispatch",
-            "Synchronization", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOWebSocket",
-            "NIOTLS", "NIOSSL", "NIOConcurrencyHelpers", "X509", "SwiftASN1", "Crypto", "Logging",
-            "SwiftProtobuf", "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "Yams",
-        ],
-        "Bench": cores + [
-            "Daemon", "Simulator", "Shell", "Foundation", "Glibc", "Dispatch", "Synchronization",
-            "NIOCore", "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOSSL", "NIOTLS",
-            "NIOConcurrencyHelpers",
-        ],
-        "Fuzz": cores + [
-            "Daemon", "Simulator", "Shell", "Glibc", "Synchronization", "NIOCore", "NIOEmbedded",
-            "NIOHTTP1", "NIOWebSocket",
-        ],
-        "podmesh-fuzz": ["Base", "Fuzz", "Foundation", "ArgumentParser"],
-        "podmesh": [
-            "Base", "JSON", "Daemon", "Simulator", "Shell", "Bench", "Foundation", "ArgumentParser",
-        ],
+    ]
+
+    private static let node = cores + ["Daemon", "Simulator"] + shells
+    private static let allowedInPrograms: [(String, [String])] = [
+        (
+            "Bench",
+            node + [
+                "Foundation", "Glibc", "Dispatch", "Synchronization", "NIOCore", "NIOPosix",
+                "NIOHTTP1", "NIOHTTP2", "NIOSSL", "NIOTLS", "NIOConcurrencyHelpers",
+            ]
+        ),
+        (
+            "Fuzz",
+            node + [
+                "Glibc", "Synchronization", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOWebSocket",
+            ]
+        ),
+        ("podmesh-fuzz", ["Base", "Fuzz", "Foundation", "ArgumentParser"]),
+        (
+            "podmesh",
+            shells + [
+                "Base", "JSON", "Daemon", "Simulator", "Bench", "Foundation", "ArgumentParser",
+            ]
+        ),
     ]
 
     @Test func `every room imports only what stands above it`() throws {
@@ -73,12 +99,11 @@ import Testing
 
     @Test func `the package declares no more than the table`() throws {
         let package = try #require(Repository.file("Package.swift"))
-        let rooms = package.text.matches(of: /room\("(\w+)", uses: ([^)]*?)(?:, and: \w+)?\)/)
+        let rooms = package.text.matches(of: /library\(\s*"(\w+)",\s*uses: \[([^\]]*)\]/)
         #expect(rooms.count == Self.allowed.count - 2, "all rooms but the executables")
         for room in rooms {
             let name = String(room.1)
-            var declared = room.2.matches(of: /"(\w+)"/).map { String($0.1) }
-            if room.2.contains("cores") { declared += Self.cores }
+            let declared = room.2.matches(of: /"(\w+)"/).map { String($0.1) }
             for module in declared {
                 #expect(
                     Self.allowed[name]?.contains(module) == true,

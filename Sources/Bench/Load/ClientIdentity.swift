@@ -1,6 +1,6 @@
 import Foundation
 import NIOSSL
-import Shell
+import PKI
 
 /// What a client of podmesh proves itself with, and the authorities that it trusts.
 package struct ClientIdentity: Codable, Sendable {

@@ -1,9 +1,9 @@
 import Base
 import Glibc
+import HostSystem
 import NIOCore
 import NIOPosix
 import NIOSSL
-import Shell
 
 /// Keeps a server busy with a fixed number of operations at a time, and measures each. It runs in
 /// a process of its own, on one thread, and does as little as it can: what it uses of the

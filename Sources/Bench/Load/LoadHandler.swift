@@ -1,6 +1,6 @@
 import Base
+import HostSystem
 import NIOCore
-import Shell
 
 /// One connection of the load client: each answer leads to the next question of the same client.
 /// All questions that one read of the socket leads to leave with one write.

@@ -1,7 +1,7 @@
 import Base
 import Daemon
 package import NIOCore
-import Shell
+import PeerTransport
 import Store
 
 /// podmesh's side of a load: calls to the Store on the links between machines, see ``StoreCall``.

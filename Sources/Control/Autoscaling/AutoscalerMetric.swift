@@ -1,3 +1,4 @@
+import APISchema
 import Base
 import JSON
 import Objects

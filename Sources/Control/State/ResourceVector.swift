@@ -1,3 +1,4 @@
+package import APISchema
 import JSON
 package import Objects
 

@@ -1,3 +1,4 @@
+package import APISchema
 import Base
 import Objects
 

@@ -1,6 +1,7 @@
+package import APISchema
 package import Base
 package import JSON
-package import Objects
+import Objects
 
 /// A value of an expression.
 package enum ExpressionValue: Sendable {

@@ -1,4 +1,4 @@
-import API
+import APISchema
 import Base
 import JSON
 

@@ -1,8 +1,14 @@
 import Base
+import ContainerRuntime
+import DaemonProcess
+import Disk
 import Gossip
 import JSON
 import NIOCore
-import Shell
+import NodeConfiguration
+import PKI
+import PeerTransport
+import YAML
 
 /// What only the shell reads: files, streams and YAML.
 extension FuzzDecoder {

@@ -1,7 +1,8 @@
 import Base
+import Disk
 import Glibc
+import HostSystem
 import Raft
-import Shell
 import Store
 import Synchronization
 

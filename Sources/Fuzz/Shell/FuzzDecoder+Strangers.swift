@@ -1,5 +1,6 @@
+import ClusterSetup
+import ContainerRuntime
 import NIOCore
-import Shell
 
 /// What the shell reads of those who have proved nothing.
 extension FuzzDecoder {

@@ -1,11 +1,13 @@
-import API
+import APIServer
 import Base
+import HTTP
+import HostNetwork
 import JSON
 import NIOCore
 import NIOEmbedded
 import NIOWebSocket
+import PKI
 import Services
-import Shell
 
 /// Streams whose messages must not depend on how their bytes arrive, and tokens.
 extension FuzzDecoder {

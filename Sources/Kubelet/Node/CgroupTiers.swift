@@ -1,3 +1,4 @@
+import APISchema
 import Base
 import Objects
 

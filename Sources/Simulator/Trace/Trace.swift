@@ -1,4 +1,3 @@
-import API
 import Base
 import Daemon
 import Kubelet

@@ -1,4 +1,4 @@
-import API
+import APIServer
 package import Base
 
 /// A user of the API who asks for more than there is room for, or suffers from who does.

@@ -1,4 +1,4 @@
-package import API
+package import APIResources
 import Base
 import Daemon
 import JSON

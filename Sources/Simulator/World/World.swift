@@ -1,4 +1,4 @@
-package import API
+package import APIResources
 package import Base
 import Daemon
 import Gossip

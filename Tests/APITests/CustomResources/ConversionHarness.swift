@@ -1,4 +1,4 @@
-import API
+import APIResources
 import JSON
 import Testing
 

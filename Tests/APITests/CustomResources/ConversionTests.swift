@@ -1,4 +1,5 @@
-import API
+import APIResources
+import APIServer
 import JSON
 import Objects
 import Store

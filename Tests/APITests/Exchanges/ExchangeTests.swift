@@ -1,4 +1,4 @@
-import API
+import APIServer
 import Foundation
 import JSON
 import Testing

@@ -1,4 +1,6 @@
-import API
+import APIResources
+import APISchema
+import APITypes
 import Testing
 
 /// The table of field numbers and the schemas tell of the same fields.

@@ -1,4 +1,4 @@
-import API
+import APIResources
 import Foundation
 import JSON
 import Objects

@@ -1,4 +1,5 @@
-import API
+import APIResources
+import APISchema
 import JSON
 import Objects
 import Testing

@@ -1,4 +1,4 @@
-import API
+import APIResources
 import Base
 import JSON
 import Objects

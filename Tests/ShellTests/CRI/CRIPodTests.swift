@@ -1,7 +1,7 @@
 import Base
+import ContainerRuntime
 import Kubelet
 import NIOConcurrencyHelpers
-import Shell
 import Testing
 
 /// Pods in a real containerd.

@@ -1,7 +1,7 @@
 import Base
+import ContainerRuntime
 import Foundation
 import Kubelet
-import Shell
 import Testing
 
 @Suite struct ContainerLogTests {

@@ -1,9 +1,10 @@
 import Base
+import ContainerRuntime
 import Kubelet
 import NIOCore
 import NIOHTTP1
 import NIOPosix
-import Shell
+import OutboundHTTP
 import Testing
 
 /// What servers answer that were never held against a standard, as Go's client reads it.

@@ -1,6 +1,6 @@
 import Base
+import ContainerRuntime
 import Kubelet
-import Shell
 import Testing
 
 /// Probes by gRPC, of a server on this computer.

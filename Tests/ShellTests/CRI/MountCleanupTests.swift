@@ -1,6 +1,7 @@
+import ContainerRuntime
 import Foundation
+import HostSystem
 import Kubelet
-import Shell
 import Testing
 
 /// Cleanup must not delete data through a bind mount of the same file system, such as a `subPath`.

@@ -1,7 +1,9 @@
 import Base
+import ContainerRuntime
 import Foundation
+import HostNetwork
+import HostSystem
 import Kubelet
-import Shell
 import Testing
 
 /// What the kubelet has prepared on disk for a Pod.

@@ -1,4 +1,4 @@
-import Shell
+import ContainerRuntime
 import Testing
 
 @Suite struct PortForwardChannelsTests {

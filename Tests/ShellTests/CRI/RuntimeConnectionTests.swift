@@ -1,9 +1,9 @@
 import Base
+import ContainerRuntime
 import Foundation
 import Kubelet
 import NIOCore
 import NIOPosix
-import Shell
 import Testing
 
 /// The connection to the container runtime.

@@ -1,5 +1,5 @@
+import ContainerRuntime
 import Foundation
-import Shell
 import Testing
 
 struct StaleNamespaceFilesTests {

@@ -1,7 +1,8 @@
 import Base
+import ContainerRuntime
 import Foundation
+import HostNetwork
 import Kubelet
-import Shell
 
 /// A machine with a containerd of its own, made by the same scripts that users start machines
 /// with. One serves all tests of the process, and goes away with it.

@@ -1,8 +1,8 @@
+import HTTP
 import NIOCore
 import NIOHTTP1
 import NIOHTTP2
 import NIOPosix
-import Shell
 import Testing
 
 /// A client's connection of HTTP/2.

@@ -1,7 +1,8 @@
 import Base
 import Foundation
+import HTTP
+import HostSystem
 import NIOCore
-import Shell
 import Testing
 
 /// What answers of HTTP/1.1 look like on the wire.

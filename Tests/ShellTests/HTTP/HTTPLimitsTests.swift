@@ -1,6 +1,7 @@
+import DaemonProcess
+import HTTP
 import NIOCore
 import NIOPosix
-import Shell
 import Testing
 
 /// Clients that send too much, too slowly or nothing at all: a clear answer or an end, and what

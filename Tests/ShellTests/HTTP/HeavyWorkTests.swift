@@ -1,6 +1,6 @@
+import HTTP
 import NIOConcurrencyHelpers
 import NIOPosix
-import Shell
 import Testing
 
 @Suite("Work away from the event loops")

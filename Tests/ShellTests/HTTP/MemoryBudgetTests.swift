@@ -1,6 +1,6 @@
+import HTTP
 import NIOCore
 import NIOEmbedded
-import Shell
 import Testing
 
 @Suite("What waits in memory for clients")

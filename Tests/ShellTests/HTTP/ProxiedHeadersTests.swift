@@ -1,5 +1,5 @@
+import DaemonProcess
 import NIOHTTP1
-import Shell
 import Testing
 
 @Suite("headers of proxied requests")

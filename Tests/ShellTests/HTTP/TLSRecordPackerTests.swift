@@ -1,6 +1,6 @@
+import HTTP
 import NIOCore
 import NIOEmbedded
-import Shell
 import Testing
 
 /// What the handler of TLS is given at one time, and what the socket then gets.

@@ -1,11 +1,15 @@
 import Base
+import ClusterSetup
+import DaemonProcess
 import Foundation
+import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
-import Shell
+import NodeConfiguration
+import PKI
 
 /// An API server on a port of this machine whose answers are simple.
 ///

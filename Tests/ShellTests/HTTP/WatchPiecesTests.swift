@@ -1,5 +1,5 @@
+import HTTP
 import NIOCore
-import Shell
 import Testing
 
 /// One event for many clients, each of whom gets it as if it were the only one.

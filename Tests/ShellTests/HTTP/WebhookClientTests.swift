@@ -1,6 +1,6 @@
-import API
+import APIResources
 import Base
-import Shell
+import HTTP
 import Testing
 
 /// How webhooks are asked.

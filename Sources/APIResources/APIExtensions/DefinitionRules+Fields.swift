@@ -1,0 +1,116 @@
+import APISchema
+import JSON
+
+/// What a definition says of its own fields: their defaults, and which of them selectors may name.
+/// A definition from before these rules stays good until its `spec` changes.
+extension DefinitionRules {
+    @Sendable static func validateNew(_ document: JSON, _ v: inout Validation) {
+        guard v.errors.isEmpty else { return }
+        v.at("spec") { v in
+            v.each("versions", of: document["spec"] ?? [:]) { v, version in
+                let schema = version["schema"]?["openAPIV3Schema"] ?? [:]
+                v.at(["schema", "openAPIV3Schema"]) { v in
+                    validateMetadata(of: schema, &v)
+                    validateDefaults(in: schema, isDocument: true, &v)
+                }
+                validateSelectable(of: version, by: schema, &v)
+            }
+        }
+    }
+
+    /// Metadata is the same everywhere; only names may be narrowed.
+    private static func validateMetadata(of schema: JSON, _ v: inout Validation) {
+        guard let metadata = schema["properties"]?[CustomSchema.metadata] else { return }
+        let known = ["default", "description", "properties", "title", "type"]
+        let isKnown = metadata.members.allSatisfy { known.contains($0.name) || $0.value == false }
+        let names = (metadata["properties"] ?? [:]).members.map(\.name)
+        v.at("properties") { v in
+            v.at(key: CustomSchema.metadata) { v in
+                if metadata.text("type") != "object" {
+                    v.at("type") { $0.invalid(metadata["type"] ?? "", "must be object") }
+                }
+                guard !isKnown || !Set(names).isSubset(of: ["generateName", "name"]) else { return }
+                v.forbidden(
+                    "must not specify anything other than name and generateName, but metadata is "
+                        + "implicitly specified")
+            }
+        }
+    }
+
+    private static func validateDefaults(
+        in schema: JSON, isDocument: Bool = false, _ v: inout Validation
+    ) {
+        if let value = schema["default"], !value.isNull {
+            v.at("default") { validateDefault(value, by: CustomSchema(schema), &$0) }
+        }
+        let isResource = isDocument || schema.flag("x-kubernetes-embedded-resource")
+        v.at("properties") { v in
+            for (name, property) in (schema["properties"] ?? [:]).members
+            where !isResource || name != CustomSchema.metadata {
+                v.at(key: name) { validateDefaults(in: property, &$0) }
+            }
+        }
+        for name in ["items", "additionalProperties"] {
+            guard let inner = schema[name], inner.object != nil else { continue }
+            v.at(name) { validateDefaults(in: inner, &$0) }
+        }
+    }
+
+    /// What a default leaves out may have defaults of its own.
+    private static func validateDefault(
+        _ value: JSON, by schema: CustomSchema, _ v: inout Validation
+    ) {
+        guard schema.undeclaredFields(in: value).isEmpty else {
+            return v.invalid(value, "must not have unknown fields")
+        }
+        let place = v.field
+        v.append(
+            SchemaValidator.faults(of: schema.completed(value) ?? value, by: schema).map { fault in
+                var fault = fault
+                fault.field = fault.field == "<nil>" ? place : "\(place).\(fault.field)"
+                return fault
+            })
+    }
+
+    private static func validateSelectable(
+        of version: JSON, by schema: JSON, _ v: inout Validation
+    ) {
+        var known: Set<String> = []
+        v.each("selectableFields", of: version) { v, field in
+            let path = field.text("jsonPath")
+            v.at("jsonPath") { v in
+                let (type, fault) = declaredType(at: path, in: schema)
+                if let fault { return v.invalid(.string(path), "is an invalid path: \(fault)") }
+                if path.hasPrefix(".metadata.") {
+                    v.invalid(.string(path), "must not point to fields in metadata")
+                }
+                if !["boolean", "integer", "string"].contains(type) {
+                    v.invalid(
+                        .string(path),
+                        "must point to a field of type string, boolean or integer. Enum string "
+                            + "fields and strings with formats are allowed.")
+                }
+                if !known.insert(path).inserted { v.duplicate(.string(path)) }
+            }
+        }
+        if known.count > 8 { v.at("selectableFields") { $0.tooMany(known.count, limit: 8) } }
+    }
+
+    /// The type that a schema declares at the end of a path of names, or why there is none.
+    private static func declaredType(
+        at path: String, in schema: JSON
+    ) -> (type: String, fault: String?) {
+        guard path.hasPrefix(".") else {
+            return ("", "expected [ or . but got: \(path.prefix { !".[]".contains($0) })")
+        }
+        guard !path.contains("[") else { return ("", "array notation is not allowed") }
+        guard !path.hasSuffix(".") else { return ("", "unexpected end of JSON path") }
+        var schema = schema
+        for name in path.dropFirst().split(separator: ".", omittingEmptySubsequences: false) {
+            let inner = schema["properties"]?[String(name)] ?? schema["additionalProperties"]
+            guard let inner else { return ("", "does not refer to a valid field") }
+            schema = inner
+        }
+        return (schema.text("type"), nil)
+    }
+}

@@ -1,0 +1,61 @@
+import APIResources
+package import Base
+import Objects
+package import Store
+
+/// Which flow a request belongs to; the daemon asks before it lets the request in.
+extension APICore {
+    /// The priority levels, when they are others than at the last call.
+    package mutating func changedLevels(_ snapshot: Snapshot) -> [PriorityLevel]? {
+        policies.refresh(from: snapshot)
+        return policies.takeNewLevels()
+    }
+
+    /// Whether a request is served at once whatever the FlowSchemas say: an administrator's (the
+    /// FlowSchema `exempt`, which nobody can take away).
+    package static func isExempt(_ request: APIRequest) -> Bool {
+        guard case .user(let user) = request.credential else { return false }
+        return user.isMaster
+    }
+
+    /// Whether a request asks how this machine is.
+    package static func isAboutHealth(_ request: APIRequest) -> Bool {
+        let path = request.path
+        return path.hasPrefix("/livez") || path.hasPrefix("/readyz") || path.hasPrefix("/healthz")
+            || path.hasPrefix("/metrics/slis")
+    }
+
+    /// Whether a request looks at so many objects that others must not wait for it: a list, or a
+    /// watch that begins with all objects. One that may have to ask a webhook is none.
+    package func isScan(_ request: APIRequest, of snapshot: Snapshot) -> Bool {
+        guard request.method == .get,
+            case .resource(let target) = RequestTarget(path: request.path, registry: registry),
+            target.name == nil, target.definition.conversion?.webhook == nil,
+            let query = try? QueryParameters(request.query),
+            let filter = try? ObjectFilter(target, query, limits: configuration.limits),
+            filter.onlyKey == nil,
+            snapshot.count(filter.range) >= configuration.limits.scanObjectsMin
+        else { return false }
+        guard request.isWatch(of: target, query) else { return true }
+        return (try? WatchOptions(query, configuration))?.sendsInitialEvents ?? false
+    }
+
+    /// The flow of a request; nil when no schema chooses it.
+    package func flow(
+        of request: APIRequest, snapshot: Snapshot, at wall: WallTime
+    ) -> FlowIdentity? {
+        // Nothing need be read to know an administrator's.
+        if request.impersonation == nil, Self.isExempt(request),
+            let exempt = policies.flows.exempt
+        {
+            return exempt
+        }
+        let evaluation = evaluation(
+            of: request, snapshot: snapshot, at: wall, with: Random(seed: 0))
+        // Nobody chooses for a request whose credential is refused; it costs no more than that.
+        guard let user = try? authenticate(request, evaluation) else { return nil }
+        guard let query = try? QueryParameters(request.query) else { return nil }
+        let target = RequestTarget(path: request.path, registry: registry)
+        return policies.flows.flow(of: Action(request, target, query), by: user)
+    }
+}

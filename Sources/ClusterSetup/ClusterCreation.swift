@@ -1,0 +1,80 @@
+package import Base
+package import Daemon
+import Disk
+import Foundation
+import Gossip
+package import HostSystem
+import JSON
+package import NodeConfiguration
+package import PKI
+package import Store
+
+/// Makes a new cluster of one machine: its authority, its identity, its first log, its join token
+/// and a kubeconfig for its administrator.
+package struct ClusterCreation: Sendable {
+    package let configuration: MachineConfiguration
+
+    package init(configuration: MachineConfiguration) { self.configuration = configuration }
+
+    package struct Result: Sendable {
+        package let joinToken: JoinToken
+        package let kubeconfig: Kubeconfig
+    }
+
+    /// How long the first join token admits machines.
+    private static let tokenLifetimeSeconds: Int64 = 24 * 3_600
+
+    /// Writes the data folder. Refuses one that belongs to a cluster already.
+    package func create(at now: WallTime) throws(ShellError) -> Result {
+        let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
+        try directory.checkFree(to: "create a cluster")
+        let vaultKey = GossipIdentity.generate()
+        let (secrets, entry) = try AuthoritySecrets.create(
+            for: [configuration.name: vaultKey.publicKey], previous: nil, at: now)
+        let authority = try secrets.authority()
+        var founder = try FoundingMachine(
+            configuration, vaultKey: vaultKey, by: secrets, entry,
+            clusterID: UUID().uuidString.lowercased(),
+            serial: IdentityBook().nextSerial(of: configuration.name, at: now), at: now)
+        let token = JoinToken.make(fingerprint: authority.fingerprint)
+        let tokenExpiry = now + .seconds(Self.tokenLifetimeSeconds)
+        founder.contents.bootstrap = [
+            IdentityDirectory.BootstrapDocument(Keyring.key, founder.keyring.document),
+            IdentityDirectory.BootstrapDocument(
+                MachineRecord.key(of: configuration.name), founder.record.document),
+            IdentityDirectory.BootstrapDocument(
+                token.key, token.storedDocument(expiry: tokenExpiry, at: now)),
+        ]
+        try LogDirectory.create(
+            configuration.dataDirectory, clusterID: founder.contents.clusterID,
+            voter: configuration.name, keys: founder.storageKeys)
+        try directory.write(founder.contents)
+        return Result(
+            joinToken: token,
+            kubeconfig: try Kubeconfig(
+                ofAdministratorBy: authority, trusting: authority.certificatePEM, configuration,
+                at: now))
+    }
+}
+
+extension IdentityDirectory.Authority {
+    package init(_ entry: Keyring.Authority) {
+        self.init(
+            id: entry.id, certificatePEM: entry.certificatePEM,
+            crossCertificatePEM: entry.crossCertificatePEM, meshPublicKey: entry.meshPublicKey)
+    }
+}
+
+extension IdentityDirectory.BootstrapDocument {
+    init(_ key: Key, _ document: JSON) {
+        self.init(
+            group: key.group, resource: key.resource, namespace: key.namespace, name: key.name,
+            text: document.text)
+    }
+
+    package var operation: Store.Operation {
+        .put(
+            Key(group: group, resource: resource, namespace: namespace, name: name),
+            Array(text.utf8))
+    }
+}

@@ -1,0 +1,78 @@
+package import Base
+package import Daemon
+package import Gossip
+package import HostSystem
+package import NodeConfiguration
+package import PKI
+
+/// What the authority certifies of a machine: its key for TLS and its key for the mesh.
+package struct MachineCertificate {
+    package let certificatePEM: String
+    package let mesh: GossipCertificate
+    /// What the machine's record will say.
+    package let certified: MachineRecord.Certified
+
+    /// A machine's public keys and where it is.
+    package struct Subject {
+        package var name: MachineName
+        package var address: String
+        package var publicKeyPEM: String
+        package var meshPublicKey: [UInt8]
+
+        package init(
+            name: MachineName, address: String, publicKeyPEM: String, meshPublicKey: [UInt8]
+        ) {
+            self.name = name
+            self.address = address
+            self.publicKeyPEM = publicKeyPEM
+            self.meshPublicKey = meshPublicKey
+        }
+    }
+
+    /// Certifies the keys of a machine under its name and address. Both certificates have the same
+    /// serial and the same life.
+    package init(
+        of subject: Subject, serial: UInt64, by secrets: AuthoritySecrets, id: String,
+        configuration: MachineConfiguration, at now: WallTime
+    ) throws(ShellError) {
+        let name = subject.name
+        let authority = try secrets.authority()
+        certified = MachineRecord.Certified(
+            serial: serial, authority: id, issuedAt: now,
+            expiry: now + IdentityBook.certificateLifetime)
+        certificatePEM = try authority.issueMachine(
+            name, publicKeyPEM: subject.publicKeyPEM,
+            addresses: Self.addresses(of: subject.address, configuration),
+            names: [
+                name.text, "localhost", "kubernetes", "kubernetes.default",
+                "kubernetes.default.svc",
+                "kubernetes.default.svc.\(configuration.dns.clusterDomain)",
+            ], serial: serial, at: now)
+        guard let meshAuthority = GossipAuthority(seed: secrets.meshSecretKey),
+            subject.meshPublicKey.count == GossipCertificate.publicKeyBytes
+        else {
+            throw ShellError(.identity, "certify the mesh key of \(name)")
+        }
+        mesh = meshAuthority.certify(
+            name: name, publicKey: subject.meshPublicKey, serial: serial,
+            expiry: certified.expiry)
+    }
+
+    /// Where clients reach the API of the machine with that address.
+    fileprivate static func addresses(
+        of address: String, _ configuration: MachineConfiguration
+    ) -> [String] {
+        let service = IPv4Network(configuration.network.serviceCIDR)?.address(at: 1)?.description
+        return [address, "127.0.0.1", configuration.api.virtualAddress]
+            + [service].compactMap(\.self)
+    }
+}
+
+extension IdentityDirectory.Contents {
+    /// Whether the machine's certificate names every address that its configuration has now.
+    package func isCertified(for configuration: MachineConfiguration) -> Bool {
+        ClusterAuthority.certificate(
+            certificatePEM,
+            isGoodAt: MachineCertificate.addresses(of: configuration.address, configuration))
+    }
+}

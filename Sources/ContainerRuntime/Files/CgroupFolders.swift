@@ -1,0 +1,206 @@
+import Glibc
+import HostSystem
+package import Kubelet
+import Synchronization
+
+/// The folders of control groups, in every hierarchy of a version 1, hybrid or version 2 layout.
+package enum CgroupFolders {
+    private struct Hierarchy: Sendable {
+        let path: String
+        let isUnified: Bool
+        /// Of version 1, such as `cpu`.
+        let controllers: Set<Substring>
+
+        /// That of a group in this hierarchy.
+        func folder(_ group: [String]) -> String { ([path] + group).joined(separator: "/") }
+    }
+
+    /// Makes a Pod's group, in which the runtime makes those of its containers, and sets what
+    /// they may use together.
+    package static func make(_ settings: CgroupSettings) throws {
+        let parts = try parts(of: settings.path)
+        for hierarchy in try hierarchies() {
+            let group = hierarchy.folder(parts)
+            if hierarchy.isUnified {
+                try makeUnified(group, in: hierarchy.path, parts, settings)
+                continue
+            }
+            for (controller, values) in legacyValues(settings)
+            where hierarchy.controllers.contains(controller) && !values.isEmpty {
+                try PodFiles.makeDirectories(group, mode: 0o755)
+                for (file, value) in values { try write(value, to: "\(group)/\(file)") }
+            }
+        }
+    }
+
+    /// Removes a Pod's group, with those that a runtime which was killed has left in it. A group in
+    /// which something runs stays; another sandbox of the Pod may use it.
+    ///
+    /// - Returns: whether it is gone.
+    @discardableResult
+    package static func removeIfEmpty(_ group: String) throws -> Bool {
+        guard let parts = try? parts(of: group) else { return true }
+        return try hierarchies().map { removeIdle($0.folder(parts)) }.allSatisfy { $0 }
+    }
+
+    @discardableResult
+    private static func removeIdle(_ folder: String) -> Bool {
+        if rmdir(folder) == 0 || errno == ENOENT { return true }
+        // The kernel refuses as long as there are processes or other groups in it.
+        guard errno == EBUSY, let names = try? FileTree.entries(of: folder) else { return false }
+        for name in names where !name.contains(".") { removeIdle("\(folder)/\(name)") }
+        return rmdir(folder) == 0
+    }
+
+    /// Ends every process in a group and in the groups below it. What cannot be read has none.
+    package static func kill(_ group: String) {
+        guard let parts = try? parts(of: group) else { return }
+        for hierarchy in (try? hierarchies()) ?? [] { kill(in: hierarchy.folder(parts)) }
+    }
+
+    private static func kill(in folder: String) {
+        guard let names = try? FileTree.entries(of: folder), !names.isEmpty else { return }
+        // Version 2 ends all at once, also what forks meanwhile.
+        if names.contains("cgroup.kill"), (try? write("1", to: "\(folder)/cgroup.kill")) != nil {
+            return
+        }
+        let processes = (try? SystemFile.text(of: "\(folder)/cgroup.procs")) ?? ""
+        for line in processes.split(separator: "\n") {
+            // Zero stands for a process that is not in this PID namespace.
+            if let process = pid_t(line), process > 1 { Glibc.kill(process, SIGKILL) }
+        }
+        for name in names where !name.contains(".") { kill(in: "\(folder)/\(name)") }
+    }
+
+    /// Processes and threads in a group and in those below it; zero when nobody counts them.
+    static func processes(in group: String) -> Int64 {
+        texts(of: "pids.current", in: group).compactMap { Int64($0.prefix { $0 != "\n" }) }.max()
+            ?? 0
+    }
+
+    /// One of the processes in a group, as `/proc` calls it; nil when there is none.
+    static func anyProcess(in group: String) -> Substring? {
+        // Zero stands for a process that is not in this PID namespace.
+        texts(of: "cgroup.procs", in: group).map { $0.prefix { $0 != "\n" } }
+            .first { !$0.isEmpty && $0 != "0" }
+    }
+
+    /// The numbers of a file such as `cpu.stat`, by their names.
+    static func numbers(of file: String, in group: String) -> [String: Int64] {
+        texts(of: file, in: group).reduce(into: [:]) { result, text in
+            let found = MachineStatistics.fields(in: text).compactMapValues(\.first)
+            result.merge(found) { max($0, $1) }
+        }
+    }
+
+    /// A file of a group, from each hierarchy that has it.
+    private static func texts(of file: String, in group: String) -> [String] {
+        guard let parts = try? parts(of: group) else { return [] }
+        return ((try? hierarchies()) ?? []).compactMap {
+            try? SystemFile.text(of: "\($0.folder(parts))/\(file)")
+        }
+    }
+
+    private static func parts(of group: String) throws -> [String] {
+        let parts = group.split(separator: "/").map(String.init)
+        guard !parts.isEmpty, !parts.contains("..") else {
+            throw SystemError("use the control group \(group)", errno: EINVAL)
+        }
+        return parts
+    }
+
+    private static func legacyValues(
+        _ settings: CgroupSettings
+    ) -> [(controller: Substring, values: [(file: String, value: String)])] {
+        [
+            (
+                "cpu",
+                [
+                    ("cpu.shares", "\(settings.cpuShares)"),
+                    ("cpu.cfs_period_us", "\(settings.cpuPeriod)"),
+                    ("cpu.cfs_quota_us", "\(settings.cpuQuota ?? -1)"),
+                ]
+            ),
+            ("memory", [("memory.limit_in_bytes", "\(settings.memoryLimitBytes ?? -1)")]),
+            ("pids", [("pids.max", settings.processesMax.map { "\($0)" } ?? "max")]),
+            ("hugetlb", hugePageValues(settings, suffix: "limit_in_bytes")),
+        ]
+    }
+
+    /// Pages that are only reserved count, too; else a Pod could keep all of them from the others.
+    private static func hugePageValues(
+        _ settings: CgroupSettings, suffix: String
+    ) -> [(file: String, value: String)] {
+        settings.hugePageLimits.flatMap { limit in
+            ["", "rsvd."].map { ("hugetlb.\(limit.kernelName).\($0)\(suffix)", "\(limit.bytes)") }
+        }
+    }
+
+    private static func makeUnified(
+        _ group: String, in root: String, _ parts: [String], _ settings: CgroupSettings
+    ) throws {
+        // A hybrid layout's version 2 has only the controllers that version 1 has left.
+        let offered = try SystemFile.text(of: "\(root)/cgroup.controllers")
+        let controllers = Set(offered.split { $0 == " " || $0 == "\n" })
+        let hugePages = hugePageValues(settings, suffix: "max")
+        let wanted = (["cpu", "memory", "pids"] + (hugePages.isEmpty ? [] : ["hugetlb"]))
+            .filter { controllers.contains($0[...]) }
+        guard !wanted.isEmpty else { return }
+        try PodFiles.makeDirectories(group, mode: 0o755)
+        var above = root
+        for part in parts {
+            try write(
+                wanted.map { "+\($0)" }.joined(separator: " "),
+                to: "\(above)/cgroup.subtree_control")
+            above += "/\(part)"
+        }
+        // Shares from 2 to 262,144 become weights from 1 to 10,000.
+        let weight = 1 + (max(2, settings.cpuShares) - 2) * 9_999 / 262_142
+        let quota = settings.cpuQuota.map { "\($0)" } ?? "max"
+        var values = [
+            ("cpu", "cpu.weight", "\(weight)"),
+            ("cpu", "cpu.max", "\(quota) \(settings.cpuPeriod)"),
+            ("memory", "memory.max", settings.memoryLimitBytes.map { "\($0)" } ?? "max"),
+            ("pids", "pids.max", settings.processesMax.map { "\($0)" } ?? "max"),
+        ]
+        values += hugePages.map { ("hugetlb", $0.file, $0.value) }
+        for (controller, file, value) in values where wanted.contains(controller) {
+            try write(value, to: "\(group)/\(file)")
+        }
+    }
+
+    /// The kernel takes or refuses a value whole.
+    private static func write(_ value: String, to path: String) throws {
+        let file = open(path, O_WRONLY | O_CLOEXEC)
+        guard file >= 0 else { throw SystemError("open \(path)") }
+        defer { close(file) }
+        let bytes = Array(value.utf8)
+        guard Glibc.write(file, bytes, bytes.count) == bytes.count else {
+            throw SystemError("write \(value) to \(path)")
+        }
+    }
+
+    /// They stay where they are while the machine runs, and the table of mounts grows with every
+    /// container, so it is read once.
+    private static func hierarchies() throws -> [Hierarchy] {
+        if let known = known.withLock({ $0 }) { return known }
+        let found = try mountedHierarchies()
+        known.withLock { $0 = found }
+        return found
+    }
+
+    private static let known = Mutex<[Hierarchy]?>(nil)
+
+    private static func mountedHierarchies() throws -> [Hierarchy] {
+        let table = try SystemFile.text(of: "/proc/self/mounts")
+        return table.split(separator: "\n").compactMap { line in
+            let fields = line.split(separator: " ")
+            guard fields.count > 3, fields[2] == "cgroup" || fields[2] == "cgroup2" else {
+                return nil
+            }
+            return Hierarchy(
+                path: String(fields[1]), isUnified: fields[2] == "cgroup2",
+                controllers: Set(fields[3].split(separator: ",")))
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package import Base
+import Glibc
+package import HostSystem
+
+/// What a machine's guard ends, and when. It lies on a file system in memory, so it outlives the
+/// daemon, and not the clock that it speaks of.
+///
+///     821552349912 /kubepods/pod5f2c14b0-…       nanoseconds of CLOCK_BOOTTIME, and the cgroup
+package struct GuardFile: Sendable {
+    package let path: String
+
+    static let folder = "/run/podmesh"
+
+    package init(path: String) { self.path = path }
+
+    /// The one of the daemon with this data folder.
+    package init(dataDirectory: String) {
+        let name = dataDirectory.split(separator: "/").joined(separator: "-")
+        path = "\(Self.folder)/guard-\(name)"
+    }
+
+    /// One order: the processes in the cgroup end when the instant has come.
+    package struct Order: Sendable, Equatable {
+        package var end: Instant
+        package var cgroup: String
+
+        package init(end: Instant, cgroup: String) {
+            self.end = end
+            self.cgroup = cgroup
+        }
+    }
+
+    /// Takes the place of all orders before, at once.
+    package func write(_ orders: [Order]) throws(ShellError) {
+        let text = orders.map { "\($0.end.nanoseconds) \($0.cgroup)\n" }.joined()
+        let file = try File(opening: "\(path).new", O_WRONLY | O_CREAT | O_TRUNC)
+        try file.write(Array(text.utf8))
+        try Folder.rename("\(path).new", to: path, calls: DiskCalls())
+    }
+
+    /// Nil when there is no file, or one that nobody wrote as a whole.
+    package func read() -> [Order]? {
+        guard let bytes = try? File(opening: path, O_RDONLY).read() else { return nil }
+        var orders: [Order] = []
+        for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") {
+            let words = line.split(separator: " ", maxSplits: 1)
+            guard words.count == 2, let end = Int64(words[0]) else { return nil }
+            orders.append(Order(end: Instant(nanoseconds: end), cgroup: String(words[1])))
+        }
+        return orders
+    }
+
+    /// Held by the guard as long as it looks at the file; nil when another one does.
+    package func lock() throws(ShellError) -> File? {
+        let lock = try File(opening: "\(path).lock", O_RDWR | O_CREAT)
+        return flock(lock.descriptor, LOCK_EX | LOCK_NB) == 0 ? lock : nil
+    }
+}

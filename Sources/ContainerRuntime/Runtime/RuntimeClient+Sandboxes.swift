@@ -1,0 +1,66 @@
+import GRPCCore
+import HostSystem
+import Kubelet
+import NIOConcurrencyHelpers
+import SwiftProtobuf
+
+extension RuntimeClient {
+    func runSandbox(
+        _ sandbox: SandboxConfiguration, _ options: CallOptions
+    ) async throws -> SandboxState {
+        if let cgroup = sandbox.cgroup { watchGroup(cgroup.path, isGone: false) }
+        try await onBlockingThread {
+            if !sandbox.logDirectory.isEmpty {
+                try PodFiles.makeDirectories(sandbox.logDirectory, mode: 0o755)
+            }
+            if let cgroup = sandbox.cgroup { try CgroupFolders.make(cgroup) }
+        }
+        let created = try await runtime.runPodSandbox(
+            .with {
+                $0.config = Runtime_V1_PodSandboxConfig(sandbox)
+                $0.runtimeHandler = sandbox.runtimeHandler
+            }, options: options)
+        let state = try await sandboxState(created.podSandboxID, options)
+        known.withLockedValue { $0.noteMade(state) }
+        return state
+    }
+
+    func sandboxState(_ id: String, _ options: CallOptions) async throws -> SandboxState {
+        let answer = try await runtime.podSandboxStatus(
+            .with { $0.podSandboxID = id }, options: options)
+        return SandboxState(answer.status)
+    }
+
+    func stopSandbox(_ id: String, _ options: CallOptions) async throws {
+        try await ignoringNotFound {
+            _ = try await runtime.stopPodSandbox(.with { $0.podSandboxID = id }, options: options)
+        }
+    }
+
+    func removeSandbox(_ id: String, _ options: CallOptions) async throws {
+        await endIdleShim(of: id, options)
+        try await ignoringNotFound {
+            _ = try await runtime.removePodSandbox(
+                .with { $0.podSandboxID = id }, options: options)
+        }
+    }
+
+    /// A runtime that was killed while it made the sandbox has left a shim that runs nothing. It
+    /// can end it only as long as it has the sandbox; there is no such task in all other cases.
+    private func endIdleShim(of id: String, _ options: CallOptions) async {
+        var request = WireMessage()
+        request.append(1, id)
+        _ = try? await connection.call(
+            "containerd.services.tasks.v1.Tasks", "Delete", request,
+            metadata: Self.containerdMetadata, options)
+    }
+}
+
+/// What is to be stopped or removed and is not there is stopped and removed.
+func ignoringNotFound(_ work: () async throws -> Void) async throws {
+    do {
+        try await work()
+    } catch let error as RPCError where error.code == .notFound {
+        return
+    }
+}

@@ -1,0 +1,296 @@
+import APIServer
+import Base
+import Daemon
+import Foundation
+import HTTP
+import HostSystem
+import JSON
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NodeMetrics
+import Objects
+import PKI
+import YAML
+
+/// A client's request on its way to the daemon's loop, and where its answer goes.
+struct APIInput: Sendable {
+    var ticket: Ticket
+    var request: APIRequest
+    var http: HTTPRequest
+    var exchange: HTTPExchange
+    var flow: FlowIdentity?
+    /// Set for a write whose evaluation is done.
+    var evaluated: EvaluatedWrite?
+    /// What the audit log holds of the request, if anything.
+    var audit: AuditTrail?
+}
+
+/// Stands between HTTP and the daemon: it takes the transport off a request, checks signatures,
+/// and evaluates it with the daemon's newest ``RequestView``. What that does not answer goes to the
+/// daemon's loop under a ticket. It decides nothing itself.
+final class APIFront: HTTPRequestReceiver {
+    private let shell: DaemonShell
+    private let routes: ClusterRoutes
+    /// Writes the audit log; nil when there is none.
+    private let auditor: Auditor?
+    private let counter = NIOLockedValueBox(TicketCounter())
+    private let gathered = NIOLockedValueBox<[ObjectIdentifier: [DaemonShell.Mail]]>([:])
+    private let tokens = NIOLockedValueBox<[ServiceAccountTokens]>([])
+    private let heavyWork: HeavyWork<[UInt8]>
+
+    /// Bodies and answers from this size on take milliseconds, as does any YAML.
+    private static let heavyBytes = 64 * 1024
+
+    /// - Parameter routes: answer the paths that are podmesh's own.
+    init(shell: DaemonShell, routes: ClusterRoutes, auditor: Auditor?) {
+        self.shell = shell
+        self.routes = routes
+        self.auditor = auditor
+        let threads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
+        threads.start()
+        heavyWork = HeavyWork(on: threads, bytesMax: 512 * 1024 * 1024)
+    }
+
+    /// The keys that bearer tokens are checked with, as the Store has told them: one of each
+    /// trusted authority.
+    func setTokens(_ fresh: [ServiceAccountTokens]) { tokens.withLockedValue { $0 = fresh } }
+
+    func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
+        if routes.take(request, exchange) { return }
+        let credential = credential(of: request)
+        let isHeavy =
+            request.body.count >= Self.heavyBytes
+            || !request.body.isEmpty && Self.isYAML(request.header("content-type") ?? "")
+        guard isHeavy else { return read(request, of: credential, exchange) }
+        offload(holding: request.body.count, for: credential, exchange) { [self] in
+            read(request, of: credential, exchange)
+        }
+    }
+
+    private func offload(
+        holding bytes: Int, for credential: Credential, _ exchange: HTTPExchange,
+        _ work: @escaping @Sendable () -> Void
+    ) {
+        let client: [UInt8] =
+            switch credential {
+            case .user(let user): Array(user.name.utf8)
+            case .token(let claims): claims
+            case .none, .bootstrapToken, .invalid: []
+            }
+        let count = bytes + HTTPLimits.streamBytes
+        guard !heavyWork.submit(holding: count, for: client, work) else { return }
+        exchange.refuse(
+            StatusError(
+                .tooManyRequests, "Too many requests, please try again later.",
+                retryAfterSeconds: 1))
+    }
+
+    private func read(_ request: HTTPRequest, of credential: Credential, _ exchange: HTTPExchange) {
+        let method = APIRequest.Method(rawValue: request.head.method.rawValue) ?? .other
+        let (path, query) = Self.split(request.head.uri)
+        var contentType = request.header("content-type") ?? ""
+        var body = request.body
+        var repetitions: [String] = []
+        // YAML takes long to read; strangers are refused whatever it says.
+        if Self.isYAML(contentType), !body.isEmpty, Self.isProven(credential) {
+            do {
+                let text = try YAMLBody.jsonText(body)
+                (body, repetitions) = (text.bytes, text.repetitions)
+            } catch {
+                exchange.refuse(StatusError(.badRequest, error.description))
+                return
+            }
+            // Server-side apply keeps its own content type: it names the operation.
+            if !contentType.hasPrefix("application/apply-patch") {
+                contentType = "application/json"
+            }
+        }
+        var apiRequest = APIRequest(
+            method, path, query: query,
+            accept: request.head.headers["accept"].joined(separator: ","),
+            contentType: contentType, userAgent: request.header("user-agent") ?? "", body: body,
+            credential: credential, impersonation: Self.impersonation(request),
+            isUpgrade: request.header("upgrade") != nil)
+        apiRequest.repetitions = repetitions
+        apiRequest.knownTag = request.header("if-none-match")
+        if apiRequest.isReadByPerson { exchange.isReadByPerson = true }
+        apiRequest.reviewedClaims = apiRequest.reviewedToken.flatMap(claims(of:))
+        evaluate(apiRequest, request, exchange)
+    }
+
+    private func evaluate(
+        _ apiRequest: APIRequest, _ request: HTTPRequest, _ exchange: HTTPExchange
+    ) {
+        let ticket = counter.withLockedValue { $0.next() }
+        // The machine that the client spoke to counts what it passes on.
+        if !request.isForwarded { exchange.count(shell.meter.begin(apiRequest, at: .now)) }
+        let (view, wall) = (shell.view.withLockedValue { $0 }, WallTime.now)
+        let flow = view?.flow(of: apiRequest, at: wall)
+        exchange.announce(Self.headers(of: flow))
+        let audit = auditor?.begin(apiRequest, request, exchange) { policy, origin in
+            view?.auditTrail(of: apiRequest, by: policy, from: origin, at: wall)
+        }
+        let input = APIInput(
+            ticket: ticket, request: apiRequest, http: request, exchange: exchange, flow: flow,
+            audit: audit)
+        follow(view?.evaluate(ticket, apiRequest, flow: flow, at: wall), for: input)
+    }
+
+    /// Goes on with reads whose barrier has passed, or has failed. Called on their event loop.
+    func resume(_ reads: [APIInput], refusal: StatusError?) {
+        let (view, wall) = (shell.view.withLockedValue { $0 }, WallTime.now)
+        for read in reads {
+            let verdict =
+                refusal.map { .respond(.status($0)) }
+                ?? view?.evaluate(
+                    read.ticket, read.request, flow: read.flow, at: wall, isPastBarrier: true)
+            follow(verdict, for: read)
+        }
+    }
+
+    private func follow(_ verdict: RequestView.Verdict?, for input: consuming APIInput) {
+        let loop = input.exchange.channel.eventLoop
+        switch verdict {
+        case .respond(let response):
+            auditor?.write(input.audit?.completed(response, at: .now))
+            let exchange = input.exchange
+            guard response.body.count >= Self.heavyBytes else { return exchange.respond(response) }
+            offload(holding: response.body.count, for: input.request.credential, exchange) {
+                exchange.respond(encodingHere: response) {}
+            }
+        case .write(let write):
+            input.evaluated = write
+            post(.request(input), from: loop)
+        case .awaitsBarrier: post(.read(input), from: loop)
+        case .undecided, nil: post(.request(input), from: loop)
+        }
+    }
+
+    /// What an event loop finds in its sockets at one time goes to the daemon together, and shares
+    /// a round of heartbeats or an append to the log there.
+    private func post(_ letter: DaemonShell.Mail, from loop: any EventLoop) {
+        let key = ObjectIdentifier(loop)
+        let isFirst = gathered.withLockedValue { gathered in
+            gathered[key, default: []].append(letter)
+            return gathered[key]?.count == 1
+        }
+        guard isFirst else { return }
+        loop.execute { [self] in
+            shell.deliver(gathered.withLockedValue { $0.removeValue(forKey: key) } ?? [])
+        }
+    }
+
+    /// Every answer tells what chose its place in the order of service (KEP-1040).
+    private static func headers(of flow: FlowIdentity?) -> [(String, String)] {
+        guard let flow else { return [] }
+        return [
+            ("X-Kubernetes-PF-FlowSchema-UID", flow.schemaUID),
+            ("X-Kubernetes-PF-PriorityLevel-UID", flow.levelUID),
+        ]
+    }
+
+    /// A machine may speak for a user whose request it passes on; it has authenticated him.
+    private func credential(of request: HTTPRequest) -> Credential {
+        switch request.connection {
+        case .administrator:
+            return .user(UserInfo.system("admin"))
+        case .certificate(let subject):
+            if subject.machine != nil, let user = ForwardedUser(request.head.headers) {
+                return .user(user.info)
+            }
+            return .user(subject.user)
+        case .refused:
+            // A token may still prove who it is.
+            let bearer = bearer(of: request)
+            return bearer == .none ? .invalid : bearer
+        case .anonymous:
+            return bearer(of: request)
+        }
+    }
+
+    /// Whether a certificate or a signature stands behind it.
+    private static func isProven(_ credential: Credential) -> Bool {
+        switch credential {
+        case .user, .token: true
+        case .none, .bootstrapToken, .invalid: false
+        }
+    }
+
+    private func bearer(of request: HTTPRequest) -> Credential {
+        guard let token = Self.bearerToken(in: request) else { return .none }
+        guard let claims = claims(of: token) else {
+            return BootstrapToken(token).map(Credential.bootstrapToken) ?? .invalid
+        }
+        return .token(claims: claims)
+    }
+
+    /// The token of the header `Authorization`, or of the WebSocket protocol by which browsers,
+    /// which cannot set that header, hand one over. Another scheme is no credential.
+    private static func bearerToken(in request: HTTPRequest) -> String? {
+        let words = (request.header("authorization") ?? "").split(separator: " ")
+        if words.count > 1, words[0].lowercased() == "bearer" { return String(words[1]) }
+        guard request.header("upgrade")?.lowercased() == "websocket" else { return nil }
+        let offers = request.head.headers[canonicalForm: "sec-websocket-protocol"]
+        let offer = offers.first { $0.hasPrefix(WebSocketConnection.bearerPrefix) }
+        guard let offer,
+            let bytes = ServiceAccountTokens.decode(
+                offer.dropFirst(WebSocketConnection.bearerPrefix.count))
+        else { return nil }
+        return String(validating: bytes, as: UTF8.self)
+    }
+
+    /// What a token claims, when this cluster signed it.
+    private func claims(of token: String) -> [UInt8]? {
+        let keys = tokens.withLockedValue { $0 }
+        return keys.lazy.compactMap { $0.verify(token) }.first
+    }
+
+    /// The public keys that tokens are checked with, as a JSON Web Key Set (RFC 7517 §5).
+    var keySet: JSON {
+        ["keys": .array(tokens.withLockedValue { $0 }.map(\.publicKey))]
+    }
+
+    private static func impersonation(_ request: HTTPRequest) -> Impersonation? {
+        // Nearly no request has such a header, and then none is looked for by its name.
+        guard request.head.headers.contains(where: { $0.name.utf8.first.map { $0 | 0x20 } == 0x69 })
+        else { return nil }
+        let impersonation = Impersonation(
+            user: request.header("impersonate-user") ?? "",
+            groups: request.head.headers["impersonate-group"],
+            uid: request.header("impersonate-uid") ?? "", extra: extra(in: request.head.headers))
+        let isWanted =
+            !impersonation.user.isEmpty || !impersonation.groups.isEmpty
+            || !impersonation.uid.isEmpty || !impersonation.extra.isEmpty
+        return isWanted ? impersonation : nil
+    }
+
+    private static let extraPrefix = "impersonate-extra-"
+
+    /// `Impersonate-Extra-KEY: VALUE`, where the key may be percent-encoded.
+    private static func extra(in headers: HTTPHeaders) -> [UserInfo.Extra] {
+        var extra: [UserInfo.Extra] = []
+        for (name, value) in headers where name.lowercased().hasPrefix(extraPrefix) {
+            let coded = String(name.dropFirst(extraPrefix.utf8.count)).lowercased()
+            let key = coded.removingPercentEncoding ?? coded
+            if let index = extra.firstIndex(where: { $0.name == key }) {
+                extra[index].values.append(value)
+            } else {
+                extra.append(UserInfo.Extra(name: key, values: [value]))
+            }
+        }
+        return extra
+    }
+
+    static func split(_ uri: String) -> (String, String) {
+        guard let mark = uri.utf8.firstIndex(of: UInt8(ascii: "?")) else { return (uri, "") }
+        return (String(uri[..<mark]), String(uri[uri.utf8.index(after: mark)...]))
+    }
+
+    private static func isYAML(_ contentType: String) -> Bool {
+        guard contentType != "application/json" else { return false }
+        let type = contentType.split(separator: ";").first.map { $0.lowercased() } ?? ""
+        return type.hasSuffix("yaml")
+    }
+}

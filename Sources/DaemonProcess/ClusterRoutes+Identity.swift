@@ -1,0 +1,139 @@
+import Base
+import ClusterSetup
+import Daemon
+import Disk
+import Foundation
+import Gossip
+import HostSystem
+import JSON
+import Logging
+import NodeConfiguration
+import Objects
+import PKI
+
+/// Admission of newcomers, removal of machines, and the keyring.
+extension ClusterRoutes {
+    static let noAuthority = StatusError(
+        .serviceUnavailable, "the cluster's authority is not in the store yet",
+        retryAfterSeconds: 1)
+
+    // MARK: Join
+
+    /// Certifies a newcomer. The certificate is handed out only when the cluster has written down
+    /// that it did, so that it can be barred.
+    func admit(
+        _ body: [UInt8], with shell: isolated DaemonShell, _ reply: @escaping Reply
+    ) throws {
+        guard let request = JoinRequest(reading: body),
+            let name = MachineName(request.name), IPv4Address(request.address) != nil
+        else { throw StatusError(.badRequest, "the join request cannot be read") }
+        let refusal = shell.core.refusal(ofNewcomer: name, tokenID: request.tokenID) {
+            Self.isEqualInConstantTime($0, request.tokenSecret)
+        }
+        if let refusal { throw refusal }
+        guard let issuing = shell.issuing, let boxes = boxes(for: request.vaultKey, of: shell)
+        else { throw Self.noAuthority }
+        let certificate: MachineCertificate
+        let now = WallTime.now
+        do {
+            certificate = try MachineCertificate(
+                of: MachineCertificate.Subject(
+                    name: name, address: request.address, publicKeyPEM: request.publicKeyPEM,
+                    meshPublicKey: request.meshPublicKey),
+                serial: shell.core.identities.nextSerial(of: name, at: now), by: issuing.secrets,
+                id: issuing.entry.id, configuration: configuration, at: now)
+        } catch {
+            throw StatusError(.badRequest, "the machine cannot be certified: \(error)")
+        }
+        let change = IdentityRequest.admit(
+            name, certificate.certified, vaultKey: request.vaultKey, boxes: boxes,
+            token: shell.core.unchanged(tokenID: request.tokenID))
+        submit(change, to: shell, reply) { shell in
+            shell.sealer.learn(certificate.mesh, at: .now)
+            shell.logger.info("admitted \(name)", metadata: ["address": "\(request.address)"])
+            return try answer(certificate, of: shell)
+        }
+    }
+
+    /// What opens each authority's vault for a machine with that key.
+    private func boxes(
+        for vaultKey: [UInt8], of shell: isolated DaemonShell
+    ) -> [String: [UInt8]]? {
+        guard let keyring = shell.core.identities.keyring else { return nil }
+        var boxes: [String: [UInt8]] = [:]
+        for authority in keyring.authorities {
+            guard
+                let box = authority.vault.box(
+                    for: vaultKey, by: configuration.name, with: shell.vaultKey)
+            else { return nil }
+            boxes[authority.id] = box
+        }
+        return boxes
+    }
+
+    private func answer(
+        _ certificate: MachineCertificate, of shell: isolated DaemonShell
+    ) throws -> [UInt8] {
+        let seeds = shell.core.gossip.sortedMembers
+            .filter { $0.isLive && $0.certificate != nil }.map(IdentityDirectory.Seed.init)
+        let answer = JoinAnswer(
+            clusterID: clusterID, certificatePEM: certificate.certificatePEM,
+            meshCertificate: certificate.mesh.encoded, authorities: shell.identity.authorities,
+            generation: shell.identity.generation, seeds: seeds)
+        return Array(try JSONEncoder().encode(answer))
+    }
+
+    /// Does not tell by its time how much of a secret was right.
+    private static func isEqualInConstantTime(_ left: String, _ right: String) -> Bool {
+        let left = Array(left.utf8)
+        let right = Array(right.utf8)
+        guard left.count == right.count else { return false }
+        return zip(left, right).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
+    }
+
+    // MARK: Removal
+
+    func remove(
+        _ text: String, _ query: String, with shell: isolated DaemonShell,
+        _ reply: @escaping Reply
+    ) throws {
+        guard let name = MachineName(text) else {
+            throw StatusError(.badRequest, "\"\(text)\" is no machine's name")
+        }
+        submit(.remove(name, evenIfAlive: query == "alive=true"), to: shell, reply) { shell in
+            shell.logger.info("removed \(name) from the cluster")
+            return Array("{}".utf8)
+        }
+    }
+
+    // MARK: The keyring
+
+    func keyring(of shell: isolated DaemonShell) throws -> [UInt8] {
+        let report = KeyringReport(
+            core: shell.core, wall: .now, storageKeys: shell.identity.storageKeys ?? .none)
+        guard let json = report.json else { throw Self.noAuthority }
+        return json.bytes
+    }
+
+    /// Makes a new authority, which the one before vouches for, and hands it to the cluster.
+    func rotate(
+        _ query: String, with shell: isolated DaemonShell, _ reply: @escaping Reply
+    ) throws {
+        let book = shell.core.identities
+        let seconds = query.hasPrefix("keepOldSeconds=") ? Int64(query.dropFirst(15)) : nil
+        guard let seconds, (0...31_536_000).contains(seconds) else {
+            throw StatusError(.badRequest, "keepOldSeconds must be 0 to 31536000")
+        }
+        guard let issuing = shell.issuing else { throw Self.noAuthority }
+        var recipients: [MachineName: [UInt8]] = [:]
+        for name in book.names where !book.isRemoved(name) {
+            recipients[name] = book.records[name]?.vaultKey
+        }
+        let fresh = try AuthoritySecrets.create(
+            for: recipients, previous: issuing.secrets, at: .now)
+        submit(.rotate(fresh.entry, keepOld: .seconds(seconds)), to: shell, reply) { shell in
+            shell.logger.info("new authority \(fresh.entry.id)")
+            return try keyring(of: shell)
+        }
+    }
+}

@@ -1,0 +1,391 @@
+import Base
+import ClusterSetup
+import ContainerRuntime
+import Daemon
+import Disk
+import Dispatch
+import Foundation
+import Gossip
+import HTTP
+import HostNetwork
+package import HostSystem
+import Kubelet
+import Logging
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOPosix
+package import NodeConfiguration
+import OutboundHTTP
+import PKI
+import PeerTransport
+import Raft
+import Services
+import Store
+
+/// Runs the daemon of one machine from its configuration until it is told to stop.
+package struct DaemonRunner: Sendable {
+    private let configuration: MachineConfiguration
+
+    package init(configuration: MachineConfiguration) { self.configuration = configuration }
+
+    /// How long the restart notice and the goodbye may take before the process ends anyway.
+    private static let leaveTimeout = TimeAmount.seconds(4)
+    /// How often the runtime is asked whether it is ready.
+    private static let readinessPeriod = Duration.seconds(5)
+    private static let readinessRetry = Duration.milliseconds(50)
+    /// How often it is looked whether the machine is what it was: its runtime may be a newer one,
+    /// and its resolver another one.
+    private static let factsPeriod = Duration.seconds(60)
+    /// The API's threads evaluate requests, so a machine with more processors gets more of them.
+    private static let apiThreads = max(2, min(16, System.coreCount))
+
+    package func run() async throws(ShellError) {
+        let logger = makeLogger()
+        FileLimit.raise()
+        ProcessPriority.raise(niceness: configuration.niceness, logger)
+        let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
+        let identity = try directory.read()
+        guard identity.machine == configuration.name.text else {
+            throw ShellError(
+                .wrongOwner, "run as \(configuration.name)",
+                underlying: "\(configuration.dataDirectory) belongs to the machine "
+                    + "\(identity.machine); correct \"name\" or \"dataDirectory\"")
+        }
+        do {
+            try await start(identity, in: directory, logger)
+        } catch let error as ShellError {
+            throw error
+        } catch {
+            throw ShellError(.other, "run the daemon", underlying: "\(error)")
+        }
+    }
+
+    private func start(
+        _ identity: IdentityDirectory.Contents, in directory: IdentityDirectory, _ logger: Logger
+    ) async throws {
+        let trust = try MachineTrust(identity)
+        let apiLoops = MultiThreadedEventLoopGroup(numberOfThreads: Self.apiThreads)
+        let health = ProxyHealthServer(group: apiLoops, trust: trust, logger: logger)
+        let shell = try makeShell(identity, in: directory, trust, health, logger)
+        let (runtime, network) = (shell.runtime, shell.network)
+        let streams = ContainerStreams(
+            runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: shell.jobs,
+            frontProxy: shell.frontProxy)
+
+        let datagrams = try await bindMesh(shell)
+        let links = try await bindLinks(shell)
+        let auditor = try Auditor(configuration.audit, logger: logger)
+        let routes = ClusterRoutes(
+            configuration: configuration, clusterID: identity.clusterID, shell: shell)
+        let front = APIFront(shell: shell, routes: routes, auditor: auditor)
+        await shell.attach(
+            datagrams: datagrams, links: links, front: front, streams: streams,
+            auditor: auditor)
+        let server = try await listen(front, trust, apiLoops)
+        await listenAsKubelet(front, trust, apiLoops, logger)
+        try await listen(shell.zone, on: apiLoops.next())
+        network.prepare()
+        network.holdVirtualAddress(false)
+        await enter(shell, identity)
+        logger.info(
+            """
+            \(configuration.name) serves \
+            https://\(configuration.address):\(configuration.api.port)
+            """)
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { try? await runtime.run() }
+            group.addTask { await shell.jobs.run() }
+            group.addTask { await watchRuntime(runtime, shell) }
+            group.addTask { await watchExits(runtime, shell) }
+            group.addTask { await StaticPodWatch(configuration, shell, logger).run() }
+            await waitForStop(shell, server)
+            runtime.shutDown()
+            group.cancelAll()
+        }
+        if let reason = await expulsion(of: shell) { throw reason }
+    }
+
+    // MARK: Parts
+
+    /// Nobody but the shell keeps the core and what was read of the disk: what the Store held at
+    /// the start would stay in memory for as long as the daemon runs.
+    private func makeShell(
+        _ identity: IdentityDirectory.Contents, in directory: IdentityDirectory,
+        _ trust: MachineTrust, _ health: ProxyHealthServer, _ logger: Logger
+    ) throws -> DaemonShell {
+        var identity = identity
+        let log = try open(&identity, in: directory)
+        guard let sealer = identity.sealer,
+            let vaultKey = GossipIdentity(secretKey: identity.vaultKey)
+        else {
+            throw ShellError(
+                .identity, "read the machine's keys",
+                underlying: "the identity file is damaged; run \"podmesh forget\" and join again")
+        }
+        if sealer.certificate.expiry < WallTime.now.seconds {
+            logger.warning(
+                """
+                this machine's certificates have expired: if the others refuse it, remove it there \
+                ("podmesh members remove"), then run "podmesh forget" and "podmesh join" here
+                """)
+        }
+        var settings = DaemonConfiguration(
+            configuration, identity: identity, certificate: sealer.certificate)
+        settings.neighbours = neighbours
+        settings.limits.scanSeats = 4 * Self.apiThreads
+        let core = DaemonCore(
+            configuration: settings,
+            restored: log.restored, store: log.store,
+            random: Random(seed: .random(in: 0 ... .max)), now: .now, wallTime: .now)
+        let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+        loop.execute { ProcessPriority.raiseLoop(niceness: configuration.niceness) }
+        let shell = DaemonShell(
+            configuration: configuration,
+            identity: DaemonShell.Identity(
+                directory: directory, contents: identity, vaultKey: vaultKey, trust: trust),
+            core: core, sealer: sealer, log: log.directory,
+            runtime: try RuntimeClient(endpoint: configuration.containerRuntime.endpoint),
+            network: MachineNetwork(configuration: configuration, health: health, logger: logger),
+            eventLoop: loop, logger: logger)
+        log.directory.onPersisted { shell.didPersist($0, $1) }
+        return shell
+    }
+
+    /// The network whose machines hear this one without a router.
+    private var neighbours: IPv4Network? {
+        let (address, network) = (configuration.address, configuration.network)
+        if network.alwaysTunnel { return IPv4Network("\(address)/32") }
+        return (try? MachineInterface(of: address))?.segment
+    }
+
+    /// Opens the log with the identity's keys, which are on the disk before anything is sealed with
+    /// them, and forgets those that seal nothing any more.
+    private func open(
+        _ identity: inout IdentityDirectory.Contents, in directory: IdentityDirectory
+    ) throws(ShellError) -> LogDirectory.Contents {
+        let keys = identity.storageKeys ?? .make(at: .now)
+        if identity.storageKeys != keys {
+            identity.storageKeys = keys
+            try directory.write(identity)
+        }
+        let log = try LogDirectory.open(
+            configuration.dataDirectory, clusterID: identity.clusterID, keys: keys)
+        if keys != keys.newestOnly {
+            identity.storageKeys = keys.newestOnly
+            try directory.write(identity)
+        }
+        return log
+    }
+
+    private func bindMesh(_ shell: DaemonShell) async throws -> NIOLoopBound<DatagramSocket> {
+        try await reportingPort(configuration.mesh.port, "mesh.port") {
+            try await DatagramSocket.bind(
+                address: configuration.address, port: configuration.mesh.port,
+                on: shell.eventLoop,
+                admit: { head, bytes in
+                    shell.assumeIsolated { $0.sealer.admits(head, bytes: bytes) }
+                }
+            ) { source, bytes in
+                shell.assumeIsolated { $0.receiveDatagram(bytes, from: source) }
+            }
+        }
+    }
+
+    private func bindLinks(_ shell: DaemonShell) async throws -> NIOLoopBound<PeerLinks> {
+        let (eventLoop, trust) = (shell.eventLoop, shell.trust)
+        let links = try await eventLoop.submit {
+            NIOLoopBound(PeerLinks(eventLoop: eventLoop, trust: trust), eventLoop: eventLoop)
+        }.get()
+        try await reportingPort(configuration.raft.port, "raft.port") {
+            try await PeerLinks.listen(
+                address: configuration.address, port: configuration.raft.port, on: eventLoop,
+                trust: trust
+            ) { sender, frame, channel in
+                shell.assumeIsolated { $0.receiveFrame(frame, from: sender, on: channel) }
+            }
+        }
+        return links
+    }
+
+    private func listen(
+        _ front: APIFront, _ trust: MachineTrust, _ group: any EventLoopGroup
+    ) async throws -> HTTPServer {
+        let server = HTTPServer(group: group, receiver: front, trust: trust)
+        try await reportingPort(configuration.api.port, "api.port") {
+            _ = try await server.listen(
+                address: "0.0.0.0", port: configuration.api.port)
+        }
+        let socket = AdministrationClient(configuration: configuration).socket
+        _ = try await server.listen(socket: socket)
+        chmod(socket, 0o600)
+        return server
+    }
+
+    /// A machine whose port somebody else has serves everything else.
+    private func listenAsKubelet(
+        _ front: APIFront, _ trust: MachineTrust, _ group: any EventLoopGroup, _ logger: Logger
+    ) async {
+        let port = KubeletConfiguration.port
+        var limits = HTTPLimits()
+        limits.connections = 1_024
+        limits.bodyBytes = 0
+        let server = HTTPServer(
+            group: group, receiver: KubeletFront(front: front, node: configuration.name.text),
+            trust: trust, limits: limits)
+        do {
+            _ = try await server.listen(address: "0.0.0.0", port: port)
+        } catch {
+            logger.warning(
+                "the kubelet's port could not be opened; its pages are behind the API alone",
+                metadata: ["port": "\(port)", "error": "\(error)"])
+        }
+    }
+
+    private func listen(
+        _ zone: NIOLockedValueBox<DNSZone>, on eventLoop: any EventLoop
+    ) async throws {
+        let server = DNSServer(eventLoop: eventLoop, zone: zone) { [configuration] in
+            let upstream =
+                configuration.dns.upstream.isEmpty
+                ? DNSConfiguration.machine(files: ["/etc/resolv.conf"]).servers
+                : configuration.dns.upstream
+            // A server that asks itself would never answer.
+            return upstream.filter { $0 != configuration.address }
+        }
+        try await reportingPort(configuration.dns.port, "dns.port") {
+            _ = try await server.listen(
+                address: configuration.address, port: configuration.dns.port)
+        }
+    }
+
+    /// Joins the mesh through everyone known, and starts the cores' clocks.
+    private func enter(
+        _ shell: DaemonShell, _ identity: IdentityDirectory.Contents
+    ) async {
+        let seeds = identity.gossipSeeds(knowing: shell.peersFile.read())
+        await shell.learn(seeds)
+        shell.deliver(.kubelet(.guardInherited(await shell.podGuard.inheritedEnds)))
+        shell.deliver(.start(seeds: seeds))
+        guard let bootstrap = identity.bootstrap else { return }
+        shell.deliver(.bootstrap(bootstrap.map(\.operation)))
+    }
+
+    // MARK: The runtime
+
+    /// Tells the kubelet what the machine is and whether the runtime answers.
+    private func watchRuntime(_ runtime: RuntimeClient, _ shell: DaemonShell) async {
+        var told: MachineFacts?
+        var nextLook = ContinuousClock.now
+        var lastReport: String?
+        while !Task.isCancelled {
+            if nextLook <= .now, var facts = await facts(of: runtime) {
+                nextLook = .now + Self.factsPeriod
+                // Some file systems tell another size each time.
+                facts.ephemeralStorageBytes =
+                    told?.ephemeralStorageBytes ?? facts.ephemeralStorageBytes
+                if facts != told { shell.deliver(.kubelet(.machine(facts))) }
+                told = facts
+            }
+            let state = await runtime.readiness()
+            let report = state.message.isEmpty ? "ready" : "not ready: \(state.message)"
+            if report != lastReport {
+                shell.deliver(.kubelet(.runtimeReady(state.isReady, message: state.message)))
+                shell.logger.info("container runtime \(report)")
+            }
+            lastReport = report
+            try? await Task.sleep(
+                for: state.message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
+        }
+    }
+
+    /// Nil while the runtime does not answer.
+    private func facts(of runtime: RuntimeClient) async -> MachineFacts? {
+        guard let version = await runtime.version(), let features = await runtime.features()
+        else { return nil }
+        var facts = MachineFacts.ofThisMachine(disk: configuration.dataDirectory, runtime: version)
+        facts.runtime = features
+        return facts
+    }
+
+    private func watchExits(_ runtime: RuntimeClient, _ shell: DaemonShell) async {
+        while !Task.isCancelled {
+            try? await runtime.watchNotices { notice in
+                shell.deliver(.kubelet(.containerExited(id: notice.id)))
+            }
+            try? await Task.sleep(for: Self.readinessRetry)
+        }
+    }
+
+    // MARK: Stop
+
+    /// Returns after SIGTERM or SIGINT, or when the cluster has removed this machine, and the
+    /// goodbye is out. Pods run on, unless the machine itself is going down.
+    private func waitForStop(_ shell: DaemonShell, _ server: HTTPServer) async {
+        let (signals, continuation) = AsyncStream.makeStream(of: Int32.self)
+        let sources = [SIGTERM, SIGINT, SIGPWR].map { number in
+            signal(number, SIG_IGN)
+            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
+            source.setEventHandler { continuation.yield(number) }
+            source.resume()
+            return source
+        }
+        await shell.whenExpelled { continuation.yield(0) }
+        for await number in signals {
+            guard number != 0 else { break }
+            shell.logger.info("stopping", metadata: ["signal": "\(number)"])
+            guard await MachinePower.isGoingOff(number) else { break }
+            shell.logger.info("the machine is going off: its pods end first")
+            await shell.endPods(
+                within: .seconds(Int64(configuration.kubelet.shutdownGracePeriodSeconds)),
+                criticalGrace: .seconds(
+                    Int64(configuration.kubelet.shutdownGracePeriodCriticalPodsSeconds)))
+            break
+        }
+        server.sayGoodbye()
+        // A goodbye would be that of the other machine of this name.
+        if await shell.nameConflict == nil { await shell.leave(within: Self.leaveTimeout) }
+        for source in sources { source.cancel() }
+    }
+
+    /// Why the machine had to end; nil when somebody told it to.
+    private func expulsion(of shell: DaemonShell) async -> ShellError? {
+        if await shell.isRemoved {
+            return ShellError(
+                .identity, "run as \(configuration.name)",
+                underlying: "this machine was removed from the cluster; to let it come back, "
+                    + "run \"podmesh forget\" here, make a token with \"podmesh token create\" on "
+                    + "a machine of the cluster, and run \"podmesh join\"")
+        }
+        guard let record = await shell.nameConflict else { return nil }
+        return ShellError(
+            .nameTaken, "be \(record.name) in the mesh",
+            underlying: "a live machine at \(record.address) had this name first; if this one was "
+                + "copied from it, run \"podmesh forget\" and join under another \"name\"")
+    }
+
+    private func reportingPort<Value>(
+        _ port: Int, _ field: String, _ bind: () async throws -> Value
+    ) async throws(ShellError) -> Value {
+        do {
+            return try await bind()
+        } catch let error as IOError where error.errnoCode == EADDRINUSE {
+            throw ShellError(
+                .addressInUse, "listen on port \(port) (\(field) of the configuration)",
+                underlying: "another program uses it; stop it or choose another port")
+        } catch let error as IOError where error.errnoCode == EADDRNOTAVAIL {
+            throw ShellError(
+                .badRequest, "listen at \(configuration.address) (address of the configuration)",
+                underlying: "no interface of this machine has this address; correct it")
+        } catch {
+            throw ShellError(
+                .other, "listen on port \(port) (\(field) of the configuration)",
+                underlying: HTTPClient.reason(of: error))
+        }
+    }
+
+    private func makeLogger() -> Logger {
+        var logger = Logger(label: "podmesh") { StreamLogHandler.standardError(label: $0) }
+        logger.logLevel = Logger.Level(rawValue: configuration.logLevel) ?? .info
+        return logger
+    }
+}

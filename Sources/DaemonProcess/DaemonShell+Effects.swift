@@ -1,0 +1,306 @@
+import APIResources
+import APIServer
+import Base
+import ContainerRuntime
+import Control
+import Daemon
+import Disk
+import Gossip
+import HTTP
+import HostNetwork
+import HostSystem
+import JSON
+import Kubelet
+import Logging
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NodeMetrics
+import Objects
+import PeerTransport
+import Raft
+import Store
+
+extension DaemonShell {
+    /// Does what the core wants; a new effect does not compile until it is handled here.
+    func perform(_ effect: DaemonEffect) {
+        switch effect {
+        case .sendDatagram(let name, let address, let payload):
+            for datagram in sealer.seal(payload, to: name) {
+                datagrams?.send(datagram, to: address)
+            }
+        case .sendState(let name, let address, let payload):
+            links?.send([PeerFrame.stateKind] + payload, of: .state, to: name, at: address)
+        case .memberForgotten(let name):
+            logger.info("member \(name) is forgotten")
+            noteMembers()
+        case .nameConflict(let record):
+            nameConflict = record
+            onExpelled?()
+        case .memberChanged(let member): onMemberChanged(member)
+        case .left: onLeft?()
+        case .podsEnded: onPodsEnded?()
+        case .identityAnswered(let ticket, let error): onIdentityAnswered(ticket, error)
+        case .trustChanged: onTrustChanged()
+        case .renewCertificates(let reason): renewCertificates(reason)
+        case .sendRaft(let name, let address, let message):
+            links?.send(RaftCodec.encode(message), to: name, at: address)
+        case .persist(let persist):
+            metrics.willPersist(persist, at: .now)
+            log.persist(persist)
+        case .saveSnapshot(let metadata, let store): save(store, as: metadata)
+        case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
+            log.write(bytes, at: offset) { [self] result in
+                didWork("receive a snapshot", result, else: .snapshotRefused(metadata)) {
+                    .snapshotWritten(ticket)
+                }
+            }
+        case .installSnapshot(let metadata): install(metadata)
+        case .readSnapshot(let ticket, let metadata, let offset, let countMax):
+            readSnapshot(ticket, metadata, offset: offset, countMax: countMax)
+        case .respond(let ticket, let response): respond(ticket, response)
+        case .barrierPassed(let ticket, let refusal): resumeReads(behind: ticket, refusal)
+        case .scan(let ticket, let scan): run(ticket, scan)
+        case .beginWatch(let ticket, let contentType): beginWatch(ticket, contentType)
+        case .watchBytes(let tickets, let bytes):
+            watchPieces.add(bytes, for: tickets.compactMap { watches[$0] })
+        case .endWatch(let ticket): endWatch(ticket)
+        case .openStream(let ticket, let target): openStream(ticket, target)
+        case .issueToken(let ticket, let issue): issueToken(ticket, issue)
+        case .answerCall(let ticket, let answer): calls.end(ticket, answer)
+        case .serveMetrics(let ticket, let page): serveMetrics(ticket, page)
+        case .serveMachineLogs(let ticket, let path): serveMachineLogs(ticket, path)
+        case .gatherUsage(let ticket, let query, let machines):
+            gatherUsage(ticket, query, from: machines)
+        case .measureUsage(let machines):
+            gatherReports(of: machines).whenSuccess { [self] reports in
+                deliver(.usage(Array(reports.values)))
+            }
+        case .sign(let ticket, let request): sign(ticket, request)
+        case .serveOpenIDKeys(let ticket): respond(ticket, openIDKeys)
+        case .callWebhook(let ticket, let call): ask(call, ticket)
+        case .probeExtension(let ticket, let probe): ask(probe, ticket)
+        case .runtime(let ticket, let request): run(ticket, request)
+        case .guardPods(let pods): podGuard.watch(pods)
+        case .podFenced(let pod): logFencing(of: pod)
+        case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
+        case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
+        case .setRoutes(let routes): network.setRoutes(routes)
+        case .setProxyRules(let rules): network.setProxyRules(rules)
+        case .setPolicyRules(let rules): network.setPolicyRules(rules)
+        case .holdVirtualAddress(let isHolder): network.holdVirtualAddress(isHolder)
+        case .zoneChanged: zone.withLockedValue { $0 = core.zone }
+        case .mark(let text): logger.debug("\(text)")
+        }
+    }
+
+    private func logFencing(of pod: ObjectKey) {
+        logger.warning(
+            """
+            Pod \(pod.namespace)/\(pod.name) was fenced: this node could not renew its lease with \
+            the cluster, and a replacement may start on another node
+            """)
+    }
+
+    private func configureNetwork(_ ticket: Ticket, _ podCIDR: String) {
+        network.configure(podCIDR: podCIDR) { [self] result in
+            let answer = result.map { RuntimeResponse.done }
+                .mapError { RuntimeError(.other, $0.description) }
+            deliver(.kubelet(.finished(ticket, answer)))
+        }
+    }
+
+    private func ask(_ call: WebhookCall, _ ticket: Ticket) {
+        jobs.add { [self] in
+            let answer = await webhooks.answer(to: call)
+            deliver(.webhookAnswered(ticket, uid: call.uid, answer))
+        }
+    }
+
+    private func ask(_ probe: ExtensionProbe, _ ticket: Ticket) {
+        jobs.add { [self] in
+            let answer = await ExtensionClient(frontProxy: frontProxy).answer(to: probe)
+            deliver(.extensionAnswered(ticket, name: probe.name, answer))
+        }
+    }
+
+    private func run(_ ticket: Ticket, _ request: RuntimeRequest) {
+        jobs.add { [self] in
+            let result = await runtime.perform(request)
+            deliver(.kubelet(.finished(ticket, result)))
+        }
+    }
+
+    private func save(_ store: StoreCore, as metadata: RaftSnapshotMetadata) {
+        log.save(metadata, encoding: store) { [self] result in
+            // The log cannot be cut before one is written.
+            didWork(
+                "write a snapshot; make room, or this machine will take no more writes until its "
+                    + "daemon is started again", result, else: .snapshotFailed(metadata)
+            ) {
+                .snapshotSaved(metadata)
+            }
+        }
+    }
+
+    private func readSnapshot(
+        _ ticket: Ticket, _ metadata: RaftSnapshotMetadata, offset: UInt64, countMax: Int
+    ) {
+        log.readSnapshot(metadata, offset: offset, countMax: countMax) { [self] result in
+            didWork("send a snapshot", result, else: .snapshotUnavailable(ticket)) { piece in
+                piece.map { .snapshotRead(ticket, bytes: $0.bytes, isLast: $0.isLast) }
+                    ?? .snapshotUnavailable(ticket)
+            }
+        }
+    }
+
+    private func install(_ metadata: RaftSnapshotMetadata) {
+        log.install(metadata) { [self] result in
+            didWork("install a snapshot", result, else: .snapshotRefused(metadata)) {
+                .snapshotInstalled(metadata, $0)
+            }
+        }
+    }
+
+    private func onMemberChanged(_ member: GossipMember) {
+        if let certificate = member.certificate { sealer.learn(certificate, at: .now) }
+        logger.info(
+            "member \(member.name) is \(member.status)", metadata: ["at": "\(member.address)"])
+        if !member.isLive { links?.disconnect(member.name) }
+        noteMembers()
+    }
+
+    private func noteMembers() { peersFile.note(core.gossip.members.sorted) }
+
+    /// Called on the disk's thread.
+    nonisolated func didPersist(
+        _ persistence: RaftPersistence, _ result: Result<Void, ShellError>
+    ) {
+        switch result {
+        case .success: deliver(.persisted(persistence))
+        case .failure(let error):
+            // Without its disk the machine can promise nothing: it stops leading at once, and no
+            // vote and no acknowledgement leaves until it is started on a disk that works.
+            logger.critical(
+                """
+                the log cannot be written; make room or repair the disk, then start this daemon \
+                again
+                """, metadata: ["error": "\(error)"])
+            deliver(.persistFailed)
+        }
+    }
+
+    /// Tells the core what became of work on snapshots. Called on their thread.
+    private nonisolated func didWork<Value>(
+        _ operation: String, _ result: Result<Value, ShellError>, else failed: DaemonInput,
+        _ input: (Value) -> DaemonInput
+    ) {
+        switch result {
+        case .success(let value): deliver(input(value))
+        case .failure(let error):
+            logger.error("cannot \(operation)", metadata: ["error": "\(error)"])
+            deliver(failed)
+        }
+    }
+
+    // MARK: Clients
+
+    /// Takes a request from the HTTP server and remembers where its answer goes.
+    func accept(_ input: APIInput) {
+        let (ticket, exchange) = (input.ticket, input.exchange)
+        exchanges[ticket] = ClientExchange(
+            request: input.http, credential: input.request.credential, exchange: exchange,
+            audit: input.audit)
+        exchange.onClose { [self] in
+            eventLoop.execute { self.assumeIsolated { $0.cancel(ticket) } }
+        }
+        if let evaluated = input.evaluated {
+            receive(.evaluated(ticket, input.request, evaluated))
+        } else {
+            receive(.request(ticket, input.request))
+        }
+    }
+
+    /// Each of the API's threads is woken once for all of its reads.
+    private func resumeReads(behind barrier: Ticket, _ refusal: StatusError?) {
+        let batches = Dictionary(grouping: waitingReads.take(barrier)) {
+            ObjectIdentifier($0.exchange.channel.eventLoop)
+        }
+        for reads in batches.values {
+            reads[0].exchange.channel.eventLoop.execute { [front] in
+                front?.resume(reads, refusal: refusal)
+            }
+        }
+    }
+
+    private func cancel(_ ticket: Ticket) {
+        guard exchanges.removeValue(forKey: ticket) != nil
+            || watches.removeValue(forKey: ticket) != nil
+        else { return }
+        receive(.cancelled(ticket))
+    }
+
+    func respond(_ ticket: Ticket, _ response: APIResponse) {
+        guard let client = exchanges.removeValue(forKey: ticket) else { return }
+        auditor?.write(client.audit?.completed(response, at: .now))
+        client.exchange.respond(response)
+    }
+
+    /// A scan is over when its response has been encrypted, which costs as much as making it.
+    private func run(_ ticket: Ticket, _ scan: Scan) {
+        guard let client = exchanges[ticket] else { return receive(.scanned(ticket, nil)) }
+        scanThreads.submit { [self, auditor] _ in
+            switch scan.evaluate() {
+            case .watch(let watch): deliver(.scanned(ticket, watch))
+            case .response(let response):
+                auditor?.write(client.audit?.completed(response, at: .now))
+                client.exchange.respond(encodingHere: response) {
+                    self.eventLoop.execute { self.assumeIsolated { $0.endScan(ticket) } }
+                }
+            }
+        }
+    }
+
+    private func endScan(_ ticket: Ticket) {
+        exchanges[ticket] = nil
+        receive(.scanned(ticket, nil))
+    }
+
+    private func beginWatch(_ ticket: Ticket, _ contentType: String) {
+        guard let client = exchanges.removeValue(forKey: ticket) else { return }
+        watches[ticket] = client.exchange
+        follow(client)
+        let agreement = WebSocketConnection.agree(
+            on: client.request, protocols: WebSocketConnection.protocols(of: client.request),
+            unnamed: "")
+        if let agreement { client.exchange.speak(agreement, .lines) }
+        client.exchange.beginStream(
+            code: 200, headers: [("content-type", contentType), HTTPExchange.cacheControl])
+    }
+
+    /// What the watch is owed goes out before its end.
+    private func endWatch(_ ticket: Ticket) {
+        watchPieces.send()
+        watches.removeValue(forKey: ticket)?.endStream()
+    }
+
+    private func serveMachineLogs(_ ticket: Ticket, _ path: String) {
+        guard let client = exchanges.removeValue(forKey: ticket) else { return }
+        follow(client)
+        streams?.sendMachineLogs(path, to: client)
+    }
+
+    private func openStream(_ ticket: Ticket, _ target: StreamTarget) {
+        guard var client = exchanges.removeValue(forKey: ticket) else { return }
+        client.user = core.user(of: client.credential, at: .now) ?? .anonymous
+        follow(client)
+        streams?.open(target, for: client)
+    }
+
+    /// Logs the beginning and the end of an answer that others give.
+    private func follow(_ client: ClientExchange?) {
+        guard let client, let audit = client.audit else { return }
+        auditor?.follow(audit, client.exchange)
+    }
+}

@@ -1,0 +1,349 @@
+import APIServer
+import Base
+import ContainerRuntime
+import Daemon
+import Disk
+import Gossip
+import HTTP
+import HostNetwork
+import HostSystem
+import Kubelet
+import Logging
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOPosix
+import NodeConfiguration
+import NodeMetrics
+import Objects
+import PKI
+import PeerTransport
+import Raft
+import Services
+import Store
+
+/// Runs one machine's ``DaemonCore``: what happens goes in as inputs, what the core wants comes
+/// out as effects and is performed. It decides nothing.
+///
+/// An actor on a NIO event loop: sockets, links and the timer live on the same loop and enter
+/// without a hop. No method that touches the core suspends, so a step is never interleaved.
+actor DaemonShell {
+    nonisolated let eventLoop: any EventLoop
+    nonisolated var unownedExecutor: UnownedSerialExecutor {
+        eventLoop.executor.asUnownedSerialExecutor()
+    }
+    nonisolated let logger: Logger
+
+    var core: DaemonCore
+    var sealer: DatagramSealer
+    let log: LogDirectory
+    let runtime: RuntimeClient
+    let network: MachineNetwork
+    let jobs = JobQueue()
+    let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
+    nonisolated let webhooks = WebhookClient()
+    nonisolated let frontProxy = FrontProxy()
+    var podGuard: PodGuard
+    let peersFile: PeersFile
+    /// What the DNS server answers from, on a thread of its own.
+    let zone: NIOLockedValueBox<DNSZone>
+    var datagrams: DatagramSocket?
+    var links: PeerLinks?
+    var front: APIFront?
+    /// Writes the audit log; nil when there is none.
+    var auditor: Auditor?
+    var streams: ContainerStreams?
+    nonisolated let configuration: MachineConfiguration
+    nonisolated let trust: MachineTrust
+    nonisolated let identityDirectory: IdentityDirectory
+    /// What the identity file holds.
+    var identity: IdentityDirectory.Contents
+    let vaultKey: GossipIdentity
+    /// The authorities' private keys by their ids, once the Store has told them.
+    var secrets: [String: AuthoritySecrets] = [:]
+    var identityTickets = TicketCounter()
+    var identityAnswers: [Ticket: @Sendable (isolated DaemonShell, StatusError?) -> Void] = [:]
+    var isRemoved = false
+    var metrics = ShellMetrics()
+    nonisolated let meter = RequestMeter()
+    /// What the API's threads evaluate requests with; nil before the daemon's first step.
+    nonisolated let view = NIOLockedValueBox<RequestView?>(nil)
+    var exchanges: [Ticket: ClientExchange] = [:]
+    var waitingReads: WaitingReads<APIInput>
+    /// Watches that have begun. They are many and last long, so nothing of their requests is kept.
+    var watches: [Ticket: HTTPExchange] = [:]
+    var onLeft: (@Sendable () -> Void)?
+    var onPodsEnded: (@Sendable () -> Void)?
+    /// Another machine that has this machine's name, and had it first.
+    var nameConflict: GossipMember?
+    /// Told that this machine must end.
+    var onExpelled: (@Sendable () -> Void)?
+
+    private var outbox = Outbox<DaemonEffect>()
+    /// Inputs of this turn of the loop; one step takes them all.
+    private var inbox: [DaemonInput] = []
+    private var isTurnDue = false
+    private var pacer = TurnPacer()
+    /// What other threads hand in.
+    private nonisolated let mail = NIOLockedValueBox<[Mail]>([])
+    /// What the watches are told in this turn.
+    var watchPieces = WatchPieces()
+    var calls = CallTable()
+    private var timer: Scheduled<Void>?
+    private var armedAt: Instant?
+    private var lastWallTime = Instant.zero
+    private var publishedView: UInt64?
+
+    /// Timestamps of objects have whole seconds, so the calendar need not be read more often.
+    private static let wallTimePeriod = Span.milliseconds(100)
+
+    /// A client's request that is not answered yet, with what a stream needs of it.
+    struct ClientExchange {
+        var request: HTTPRequest
+        var credential: Credential
+        /// Whom other machines are told; found out when a stream goes to one.
+        var user = UserInfo.anonymous
+        var exchange: HTTPExchange
+        /// What the audit log holds of the request, if anything.
+        var audit: AuditTrail?
+    }
+
+    /// What this machine proves itself with.
+    struct Identity {
+        let directory: IdentityDirectory
+        let contents: IdentityDirectory.Contents
+        let vaultKey: GossipIdentity
+        let trust: MachineTrust
+    }
+
+    init(
+        configuration: MachineConfiguration, identity: Identity, core: DaemonCore,
+        sealer: DatagramSealer, log: LogDirectory, runtime: RuntimeClient,
+        network: MachineNetwork, eventLoop: any EventLoop, logger: Logger
+    ) {
+        self.configuration = configuration
+        self.identity = identity.contents
+        identityDirectory = identity.directory
+        vaultKey = identity.vaultKey
+        trust = identity.trust
+        self.core = core
+        self.sealer = sealer
+        self.log = log
+        self.runtime = runtime
+        self.network = network
+        podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
+        peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
+        zone = NIOLockedValueBox(core.zone)
+        waitingReads = WaitingReads(countMax: core.configuration.limits.waitingReadsMax)
+        self.eventLoop = eventLoop
+        self.logger = logger
+    }
+
+    /// Connects the parts that need the shell to exist before they do.
+    func attach(
+        datagrams: NIOLoopBound<DatagramSocket>, links: NIOLoopBound<PeerLinks>,
+        front: APIFront, streams: ContainerStreams, auditor: Auditor?
+    ) {
+        self.auditor = auditor
+        scanThreads.start()
+        publishView()
+        self.datagrams = datagrams.value
+        self.links = links.value
+        self.front = front
+        self.streams = streams
+        onTrustChanged()
+    }
+
+    /// What another thread hands in.
+    enum Mail: Sendable {
+        case input(DaemonInput)
+        case request(APIInput)
+        /// A request that awaits a barrier.
+        case read(APIInput)
+    }
+
+    /// Hands an input in from any thread.
+    nonisolated func deliver(_ input: DaemonInput) {
+        if eventLoop.inEventLoop {
+            assumeIsolated { $0.receive(input) }
+        } else {
+            deliver([.input(input)])
+        }
+    }
+
+    /// Hands something in from another thread. The loop is woken once for all that waits.
+    nonisolated func deliver(_ letters: [Mail]) {
+        let isFirst = mail.withLockedValue { mail in
+            defer { mail += letters }
+            return mail.isEmpty
+        }
+        if isFirst { eventLoop.execute { self.assumeIsolated { $0.takeMail() } } }
+    }
+
+    private func takeMail() {
+        let letters = mail.withLockedValue { mail in
+            defer { mail = [] }
+            return mail
+        }
+        for letter in letters {
+            switch letter {
+            case .input(let input): receive(input)
+            case .request(let input): accept(input)
+            case .read(let input): if !waitingReads.add(input) { accept(input) }
+            }
+        }
+        if let barrier = waitingReads.close() { receive(barrier) }
+    }
+
+    /// Takes an input on the loop. What arrives in one turn of the loop is stepped together when
+    /// the sockets have been read, and its effects are performed in order.
+    func receive(_ input: DaemonInput) {
+        inbox.append(input)
+        guard !isTurnDue else { return }
+        isTurnDue = true
+        if let delay = pacer.takeDelay(at: .now) {
+            eventLoop.scheduleTask(in: .nanoseconds(delay.nanoseconds)) {
+                self.assumeIsolated { $0.turn() }
+            }
+        } else {
+            eventLoop.execute { self.assumeIsolated { $0.turn() } }
+        }
+    }
+
+    private func turn() {
+        let now = Instant.now
+        if now - lastWallTime >= Self.wallTimePeriod {
+            lastWallTime = now
+            core.step(.wallTime(.now), at: now, into: &outbox)
+        }
+        let inputs = inbox
+        inbox.removeAll(keepingCapacity: true)
+        isTurnDue = false
+        for case .persisted(let persistence) in inputs {
+            metrics.didPersist(persistence, at: now)
+        }
+        core.answer(inputs, at: now, into: &outbox)
+        performEffects()
+        core.settle(at: now, into: &outbox)
+        performEffects()
+        arm(at: now)
+        pacer.noteTurn(from: now, to: .now)
+    }
+
+    private func performEffects() {
+        // Before any effect: whoever is told of a write must find it.
+        if core.view.number != publishedView { publishView() }
+        var effects = outbox.take()
+        for effect in effects { perform(effect) }
+        outbox.recycle(&effects)
+        watchPieces.send()
+        links?.flush()
+        calls.flush()
+    }
+
+    private func publishView() {
+        let newest = core.view
+        publishedView = newest.number
+        view.withLockedValue { $0 = newest }
+    }
+
+    private func arm(at now: Instant) {
+        guard let deadline = core.deadline else { return }
+        if let armedAt, armedAt <= deadline { return }
+        timer?.cancel()
+        armedAt = deadline
+        let delay = max(0, (deadline - now).nanoseconds)
+        timer = eventLoop.scheduleTask(in: .nanoseconds(delay)) {
+            self.assumeIsolated { $0.wake() }
+        }
+    }
+
+    private func wake() {
+        armedAt = nil
+        let now = Instant.now
+        // Most deadlines have moved on by then, as that of an election does with each heartbeat.
+        guard let deadline = core.deadline, deadline <= now else { return arm(at: now) }
+        receive(.wake)
+    }
+
+    // MARK: The mesh and the links
+
+    /// A datagram as it came off the socket; one that does not open is counted and dropped.
+    func receiveDatagram(_ bytes: [UInt8], from source: PeerAddress) {
+        guard let opened = sealer.open(bytes, at: .now), !opened.payload.isEmpty else { return }
+        receive(.datagram(from: opened.sender, address: source, payload: opened.payload))
+    }
+
+    /// A frame of a peer's link; one that is no Raft message, no state and no call is dropped.
+    func receiveFrame(_ frame: [UInt8], from sender: MachineName, on channel: any Channel) {
+        if frame.first == StoreCallCodec.callKind {
+            receiveCall(frame, on: channel)
+            return
+        }
+        if frame.first == PeerFrame.stateKind {
+            receive(.state(from: sender, payload: Array(frame.dropFirst())))
+            return
+        }
+        guard let message = try? RaftCodec.decode(frame) else {
+            logger.warning("dropped a malformed frame", metadata: ["peer": "\(sender)"])
+            return
+        }
+        receive(.raft(from: sender, message))
+    }
+
+    private func receiveCall(_ frame: [UInt8], on channel: any Channel) {
+        guard let (call, number) = try? StoreCallCodec.decodeCall(frame) else {
+            // Its answer could not be told from others; the caller must not wait for it.
+            channel.close(promise: nil)
+            return
+        }
+        receive(.call(calls.begin(number, on: channel), call))
+    }
+
+    /// Knows a peer before the mesh does: from the join answer or from the disk.
+    func learn(_ seeds: [GossipSeed]) {
+        for seed in seeds {
+            if let certificate = seed.certificate { sealer.learn(certificate, at: .now) }
+        }
+    }
+
+    /// Calls back when this machine must end because the cluster has removed it, or because its
+    /// name is another's; at once if that is known already.
+    func whenExpelled(_ act: @escaping @Sendable () -> Void) {
+        onExpelled = act
+        if isRemoved || nameConflict != nil { act() }
+    }
+
+    /// Says goodbye to the mesh and returns when that is out, or when the time is over.
+    func leave(within timeout: TimeAmount) async {
+        await wait(within: timeout) { isOut in
+            onLeft = isOut
+            receive(.leave)
+        }
+    }
+
+    /// Ends all Pods, as the machine is about to be switched off.
+    /// - Parameter criticalGrace: what is kept of the time for the critical ones.
+    func endPods(within grace: Span, criticalGrace: Span) async {
+        // The kubelet kills what does not end, which takes a moment.
+        let limit = TimeAmount.nanoseconds((grace + .seconds(5)).nanoseconds)
+        await wait(within: limit) { haveEnded in
+            onPodsEnded = haveEnded
+            receive(.kubelet(.shutdown(grace: grace, criticalGrace: criticalGrace)))
+        }
+    }
+
+    /// Returns when what was begun has called back, or when the time is over.
+    private func wait(
+        within timeout: TimeAmount, for begin: (@escaping @Sendable () -> Void) -> Void
+    ) async {
+        await withCheckedContinuation { continuation in
+            let promise = eventLoop.makePromise(of: Void.self)
+            promise.futureResult.whenComplete { _ in continuation.resume() }
+            let deadline = eventLoop.scheduleTask(in: timeout) { promise.succeed() }
+            begin {
+                deadline.cancel()
+                promise.succeed()
+            }
+        }
+    }
+}

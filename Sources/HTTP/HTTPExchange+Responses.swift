@@ -1,0 +1,47 @@
+package import APIServer
+import NIOCore
+package import Objects
+
+/// Answers in the words of the Kubernetes API.
+extension HTTPExchange {
+    package static let cacheControl = ("Cache-Control", "no-cache, private")
+
+    package func respond(_ response: APIResponse) {
+        respond(code: response.code, headers: Self.headers(of: response), body: response.sentBody)
+    }
+
+    /// Compresses on the caller's thread, not on the connection's, which others share.
+    ///
+    /// - Parameter onTaken: called when the connection has taken the answer.
+    package func respond(
+        encodingHere response: APIResponse, onTaken: @escaping @Sendable () -> Void
+    ) {
+        let answer = encode(
+            code: response.code, headers: Self.headers(of: response), body: response.sentBody)
+        channel.eventLoop.execute { [self] in
+            send(answer)
+            onTaken()
+        }
+    }
+
+    private static func headers(of response: APIResponse) -> [(String, String)] {
+        var headers = [("content-type", response.contentType)]
+        // Clients keep no answer without asking again, unless it says otherwise.
+        if !response.headers.contains(where: { $0.name == cacheControl.0 }) {
+            headers.append(cacheControl)
+        }
+        headers += response.headers.map { ($0.name, $0.value) }
+        return headers
+    }
+
+    package func refuse(_ error: StatusError) { respond(.status(error)) }
+
+    /// There will be no answer, or not the rest of it, and then the connection ends.
+    package func fail(_ message: String) {
+        if hasBegun {
+            channel.close(promise: nil)
+        } else {
+            refuse(StatusError(.internalError, message))
+        }
+    }
+}

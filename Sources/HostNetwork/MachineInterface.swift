@@ -1,0 +1,36 @@
+package import Base
+package import HostSystem
+
+/// The interface that has the machine's own address.
+package struct MachineInterface: Equatable, Sendable {
+    package let name: String
+    /// The network segment that it leads to.
+    package let segment: IPv4Network
+
+    package init(name: String, segment: IPv4Network) {
+        self.name = name
+        self.segment = segment
+    }
+
+    /// Asks the kernel.
+    package init(of address: String) throws(ShellError) {
+        let listing = try SystemCommand.run("ip", ["-o", "-4", "addr", "show"])
+        guard let interface = Self(of: address, in: listing) else {
+            throw ShellError(.other, "find the interface that has the address \(address)")
+        }
+        self = interface
+    }
+
+    /// Reads what `ip -o -4 addr show` lists.
+    package init?(of address: String, in listing: String) {
+        for line in listing.split(separator: "\n") {
+            let words = line.split(separator: " ").map(String.init)
+            guard words.count > 3, words[3].hasPrefix("\(address)/"),
+                let segment = IPv4Network(words[3])
+            else { continue }
+            self.init(name: words[1], segment: segment)
+            return
+        }
+        return nil
+    }
+}

@@ -1,0 +1,242 @@
+package import Daemon
+import Dispatch
+import Foundation
+package import HostSystem
+package import Logging
+import NIOConcurrencyHelpers
+import NIOCore
+package import NodeConfiguration
+package import Services
+
+/// Gives the kernel the routes and rules that the core decided on, one change after the other on
+/// a queue of its own. Of several rule sets that wait, only the newest is loaded.
+///
+/// Others change the machine's network, too: whoever restarts it, or its firewall, takes routes,
+/// rules and addresses along. So what is missing is given to the kernel again from time to time.
+package final class MachineNetwork: Sendable {
+    private let configuration: MachineConfiguration.Network
+    private let address: String
+    private let virtualAddress: String
+    private let health: ProxyHealthServer
+    private let logger: Logger
+    private let queue = DispatchQueue(label: "podmesh.network")
+    private let waitingRules = NIOLockedValueBox<ProxyRules?>(nil)
+    private let waitingPolicies = NIOLockedValueBox<PolicyRules?>(nil)
+
+    // Used on the queue only.
+    private nonisolated(unsafe) var routes: RouteTable
+    /// As the core wants them; nil until it has said so.
+    private nonisolated(unsafe) var rules: ProxyRules?
+    private nonisolated(unsafe) var holdsVirtualAddress = false
+    private nonisolated(unsafe) var policies = PolicyTable()
+    /// Whether the kernel has taken the rules.
+    private nonisolated(unsafe) var areRulesLoaded = false
+    /// Whether the kernel had rules of an earlier run; nil until it was asked.
+    private nonisolated(unsafe) var hadRules: Bool?
+    private nonisolated(unsafe) var hasKeptConnections = false
+    /// Those whose stale flows were deleted last.
+    private nonisolated(unsafe) var datagramTargets = DatagramTargets()
+
+    private static let restorePeriod = DispatchTimeInterval.seconds(30)
+
+    package init(configuration: MachineConfiguration, health: ProxyHealthServer, logger: Logger) {
+        self.configuration = configuration.network
+        address = configuration.address
+        routes = RouteTable(address: configuration.address)
+        virtualAddress = configuration.api.virtualAddress
+        self.health = health
+        self.logger = logger
+    }
+
+    /// Lets the machine forward Pods' packets. Routes and rules of an earlier run serve its Pods
+    /// until the core has read what they should be.
+    package func prepare() {
+        queue.async { [self] in
+            attempt(forwardPackets)
+            attempt(filterBridge)
+            health.start()
+            restoreLater()
+        }
+    }
+
+    private func forwardPackets() throws(ShellError) {
+        try SystemCommand.run("sysctl", ["-q", "-w", "net.ipv4.ip_forward=1"])
+    }
+
+    private func restoreLater() {
+        queue.asyncAfter(deadline: .now() + Self.restorePeriod) { [self] in
+            // What a machine forbids was said at the start.
+            try? forwardPackets()
+            try? filterBridge()
+            attempt { () throws(ShellError) in try routes.restore() }
+            restoreRules()
+            attempt { () throws(ShellError) in try policies.restore() }
+            if holdsVirtualAddress { updateVirtualAddress(isNews: false) }
+            restoreLater()
+        }
+    }
+
+    /// Leads packets between Pods of this machine through the rules: a Pod that answers to a
+    /// Service's client beside it would else answer under its own address, and no NetworkPolicy
+    /// would be asked about the two.
+    private func filterBridge() throws(ShellError) {
+        if !FileManager.default.fileExists(atPath: "/proc/sys/net/bridge") {
+            try SystemCommand.run("modprobe", ["br_netfilter"])
+        }
+        try SystemCommand.run("sysctl", ["-q", "-w", "net.bridge.bridge-nf-call-iptables=1"])
+    }
+
+    /// Takes the API's virtual address and tells the segment so, or gives it up.
+    package func holdVirtualAddress(_ isHolder: Bool) {
+        guard !virtualAddress.isEmpty else { return }
+        queue.async { [self] in
+            holdsVirtualAddress = isHolder
+            updateVirtualAddress(isNews: true)
+        }
+    }
+
+    private func updateVirtualAddress(isNews: Bool) {
+        attempt { () throws(ShellError) in
+            let interface = try MachineInterface(of: address).name
+            let isHeld = try SystemCommand.run("ip", ["-o", "addr", "show", "dev", interface])
+                .contains(" \(virtualAddress)/")
+            // Who has just become the holder tells the segment in any case.
+            guard isHeld != holdsVirtualAddress || (isHeld && isNews) else { return }
+            let change = holdsVirtualAddress ? "replace" : "del"
+            try SystemCommand.run("ip", ["addr", change, "\(virtualAddress)/32", "dev", interface])
+            guard holdsVirtualAddress else { return }
+            // Neighbours that remember the former holder learn the new one (RFC 5227 §3).
+            try SystemCommand.run(
+                "busybox",
+                ["arping", "-U", "-c", "1", "-w", "1", "-I", interface, "-s", virtualAddress,
+                    virtualAddress])
+        }
+    }
+
+    package func setRoutes(_ routes: [PodRoute]) {
+        queue.async { [self] in
+            attempt { () throws(ShellError) in try self.routes.load(routes) }
+        }
+    }
+
+    package func setProxyRules(_ rules: ProxyRules) {
+        waitingRules.withLockedValue { $0 = rules }
+        queue.async { [self] in
+            let newest = waitingRules.withLockedValue { $0.take() }
+            guard let newest else { return }
+            let hadRules = hadRules ?? hasRules
+            self.hadRules = hadRules
+            guard !hadRules || !newest.isProvisional else { return }
+            self.rules = newest
+            load(newest)
+        }
+    }
+
+    /// Whether the kernel has any.
+    private var hasRules: Bool {
+        let tables = (try? SystemCommand.run("nft", ["list", "tables", "ip"])) ?? ""
+        return tables.split(separator: "\n").contains("table ip podmesh")
+    }
+
+    private func restoreRules() {
+        guard let rules, !areRulesLoaded || !hasRules else { return }
+        load(rules)
+    }
+
+    private func load(_ rules: ProxyRules) {
+        areRulesLoaded = false
+        attempt { () throws(ShellError) in
+            try SystemCommand.run("nft", ["-f", "-"], input: rules.script)
+            areRulesLoaded = true
+            keepConnections()
+            deleteStaleFlows(rules.datagramTargets)
+            health.update(rules.healthChecks)
+        }
+    }
+
+    package func setPolicyRules(_ rules: PolicyRules) {
+        waitingPolicies.withLockedValue { $0 = rules }
+        queue.async { [self] in
+            let newest = waitingPolicies.withLockedValue { $0.take() }
+            guard let newest else { return }
+            attempt { () throws(ShellError) in try policies.load(newest) }
+        }
+    }
+
+    /// Gives connections the time and the room that kube-proxy gives them. The kernel has these
+    /// settings once it has rules; in a network namespace it may refuse them.
+    private func keepConnections() {
+        guard !hasKeptConnections else { return }
+        hasKeptConnections = true
+        let prefix = "net.netfilter.nf_conntrack_"
+        var settings: [(String, Int)] = [
+            (prefix + "tcp_timeout_established", 86_400),
+            (prefix + "tcp_timeout_close_wait", 3_600),
+            // A packet out of its window would pass without translation, and end the connection.
+            (prefix + "tcp_be_liberal", 1),
+            // Node ports answer on `localhost`; the rules keep neighbours out of there.
+            ("net.ipv4.conf.all.route_localnet", 1),
+        ]
+        let wanted = max(131_072, 32_768 * System.coreCount)
+        let room = try? SystemCommand.run("sysctl", ["-n", prefix + "max"])
+        if let room = room.flatMap({ Int($0.trimmingCharacters(in: .whitespacesAndNewlines)) }),
+            room < wanted
+        {
+            settings.append((prefix + "max", wanted))
+        }
+        for (name, value) in settings {
+            attempt { () throws(ShellError) in
+                try SystemCommand.run("sysctl", ["-q", "-w", "\(name)=\(value)"])
+            }
+        }
+    }
+
+    /// Without the program `conntrack` such flows end when their clients pause.
+    private func deleteStaleFlows(_ targets: DatagramTargets) {
+        guard targets != datagramTargets else { return }
+        datagramTargets = targets
+        let flows = ["--proto", "udp"]
+        guard !targets.isEmpty,
+            let listing = try? SystemCommand.run("conntrack", ["--dump"] + flows)
+        else { return }
+        for chosen in targets.staleFlows(in: listing) {
+            // It fails when the last of them ended meanwhile.
+            _ = try? SystemCommand.run("conntrack", ["--delete"] + flows + chosen)
+        }
+    }
+
+    /// Writes the CNI configuration from which the runtime gives Pods their addresses.
+    package func configure(
+        podCIDR: String, completion: @escaping @Sendable (Result<Void, ShellError>) -> Void
+    ) {
+        queue.async { [self] in
+            attempt { () throws(ShellError) in try routes.setPodCIDR(podCIDR) }
+            let text = CNIConfiguration.conflist(
+                podCIDR: podCIDR, bridge: configuration.bridge, mtu: configuration.mtu)
+            let path = configuration.cniConfigurationDirectory + "/" + CNIConfiguration.fileName
+            // The runtime has no network while it reads a new file.
+            guard FileManager.default.contents(atPath: path) != Data(text.utf8) else {
+                return completion(.success(()))
+            }
+            do {
+                try FileManager.default.createDirectory(
+                    atPath: configuration.cniConfigurationDirectory,
+                    withIntermediateDirectories: true)
+                try Data(text.utf8).write(to: URL(fileURLWithPath: path), options: .atomic)
+                completion(.success(()))
+            } catch {
+                completion(
+                    .failure(ShellError(.inputOutput, "write \(path)", underlying: "\(error)")))
+            }
+        }
+    }
+
+    private func attempt(_ action: () throws(ShellError) -> Void) {
+        do throws(ShellError) {
+            try action()
+        } catch {
+            logger.error(
+                "the machine's network could not be changed", metadata: ["error": "\(error)"])
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import HostSystem
+import Services
+
+/// The kernel's rules for connections of this machine's Pods.
+///
+/// They change with every Pod that comes or goes, so the kernel is told the difference. Where it
+/// does not take that, because somebody else has changed the rules, it is told all of them.
+struct PolicyTable {
+    /// As the core wants them; nil until it has said so.
+    private var wanted: PolicyRules?
+    /// What the kernel has; nil when that is not known.
+    private var loaded: PolicyRules?
+
+    mutating func load(_ rules: PolicyRules) throws(ShellError) {
+        guard !rules.isProvisional || !Self.isThere else { return }
+        wanted = rules
+        let known = loaded
+        loaded = nil
+        if let known, (try? Self.run(rules.script(replacing: known))) != nil {
+            loaded = rules
+            return
+        }
+        try Self.run(rules.script(replacing: nil))
+        loaded = rules
+    }
+
+    /// Loads the rules again where they are missing.
+    mutating func restore() throws(ShellError) {
+        guard let wanted, loaded == nil || (!wanted.isEmpty && !Self.isThere) else { return }
+        loaded = nil
+        try load(wanted)
+    }
+
+    private static func run(_ script: String) throws(ShellError) {
+        // There may be nothing to change.
+        guard !script.isEmpty else { return }
+        try SystemCommand.run("nft", ["-f", "-"], input: script)
+    }
+
+    private static var isThere: Bool {
+        let tables = (try? SystemCommand.run("nft", ["list", "tables", "inet"])) ?? ""
+        return tables.split(separator: "\n").contains("table inet podmesh-policies")
+    }
+}

@@ -1,0 +1,90 @@
+package import Daemon
+import Foundation
+import HostSystem
+
+/// The kernel's routes to the Pods of other machines, with the tunnel that some of them need.
+struct RouteTable {
+    /// The machine's own.
+    private let address: String
+    /// As the core wants them; nil until it has said so.
+    private var routes: [PodRoute]?
+    /// The range of this machine's Pods; nil until it has one.
+    private var podCIDR: String?
+
+    init(address: String) { self.address = address }
+
+    mutating func load(_ routes: [PodRoute]) throws(ShellError) {
+        self.routes = routes
+        try restore()
+    }
+
+    /// Takes the range of this machine's Pods, in which its end of the tunnel has its address.
+    mutating func setPodCIDR(_ podCIDR: String) throws(ShellError) {
+        guard podCIDR != self.podCIDR else { return }
+        self.podCIDR = podCIDR
+        try restore()
+    }
+
+    /// Gives the kernel what it lacks, and removes routes that nobody wants any more.
+    func restore() throws(ShellError) {
+        guard let routes else { return }
+        let listing = try SystemCommand.run(
+            "ip", ["-4", "route", "show", "proto", PodRoute.mark])
+        let present = PodRoute.routes(in: listing)
+        // A network that is reached by another way now has its route replaced.
+        let networks = Set(routes.map(\.podCIDR))
+        let gone = present.filter { !networks.contains($0.podCIDR) }.map(\.podCIDR).sorted()
+        let missing = routes.filter { !$0.isTunnelled && !present.contains($0) }
+        try Self.run(
+            "ip",
+            gone.map { "route del \($0) proto \(PodRoute.mark)" }
+                + missing.map {
+                    "route replace \($0.podCIDR) via \($0.gateway) proto \(PodRoute.mark)"
+                })
+        try restoreTunnel(routes)
+    }
+
+    private func restoreTunnel(_ routes: [PodRoute]) throws(ShellError) {
+        let isThere = if_nametoindex(PodTunnel.device) != 0
+        let tunnelled = routes.filter(\.isTunnelled)
+        guard !tunnelled.isEmpty, let podCIDR else {
+            guard isThere, tunnelled.isEmpty else { return }
+            try SystemCommand.run("ip", ["link", "delete", PodTunnel.device])
+            try SystemCommand.run("nft", ["delete", "table", "ip", PodTunnel.device])
+            return
+        }
+        let tunnel = PodTunnel(address: address, podCIDR: podCIDR)
+        // Nothing must come out of it before its rules are there.
+        try SystemCommand.run("nft", ["-f", "-"], input: PodTunnel.rules(for: routes))
+        if !isThere {
+            let interface = try MachineInterface(of: address)
+            try SystemCommand.run("ip", tunnel.creation(on: interface.name))
+        }
+        try Self.run("bridge", PodTunnel.machines(behind: tunnelled))
+        try Self.run("ip", tunnel.paths(to: tunnelled))
+    }
+
+    /// One process for all; what fails does not keep the rest from being done.
+    private static func run(_ program: String, _ lines: [String]) throws(ShellError) {
+        guard !lines.isEmpty else { return }
+        let input = lines.map { $0 + "\n" }.joined()
+        try SystemCommand.run(program, ["-force", "-batch", "-"], input: input)
+    }
+}
+
+extension PodRoute {
+    /// Marks the kernel routes that are podmesh's (`ip route … proto`).
+    static let mark = "112"
+
+    /// Those that `ip route show` lists.
+    package static func routes(in listing: String) -> Set<PodRoute> {
+        Set(
+            listing.split(separator: "\n").compactMap { line in
+                let words = line.split(separator: " ").map(String.init)
+                guard words.count > 2, words[1] == "via" else { return nil }
+                return PodRoute(
+                    podCIDR: words[0], gateway: words[2],
+                    isTunnelled: words.contains(PodTunnel.device))
+            })
+    }
+}

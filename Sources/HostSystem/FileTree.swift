@@ -1,0 +1,81 @@
+import Glibc
+
+/// Walks and removes trees of files without following symbolic links.
+package enum FileTree {
+    /// Sorted, without `.` and `..`; empty when there is no such folder.
+    package static func entries(of path: String) throws -> [String] {
+        guard let names = Folder.names(in: path) else {
+            if errno == ENOENT { return [] }
+            throw SystemError("read folder \(path)")
+        }
+        return names.sorted()
+    }
+
+    /// Paths of all regular files, relative to `path`.
+    package static func files(below path: String) throws -> [String] {
+        var found: [String] = []
+        for name in try entries(of: path) {
+            if try isDirectory("\(path)/\(name)") {
+                found += try files(below: "\(path)/\(name)").map { "\(name)/\($0)" }
+            } else {
+                found.append(name)
+            }
+        }
+        return found
+    }
+
+    /// Removes a file or a folder with all below it; succeeds when there is none. Fails at a mount
+    /// point without entering it.
+    package static func remove(_ path: String) throws {
+        var hasLifted = false
+        repeat {
+            hasLifted = false
+            try remove(path, below: path, &hasLifted)
+        } while hasLifted
+    }
+
+    /// How long a path below the folder may grow. Containers can nest folders deeper than any path
+    /// reaches; those go on from the top, in another round.
+    private static let pathBytesMax = 2_048
+
+    private static func remove(_ path: String, below top: String, _ hasLifted: inout Bool) throws {
+        if unlink(path) == 0 || errno == ENOENT { return }
+        guard errno == EISDIR || errno == EPERM else { throw SystemError("remove \(path)") }
+        // rmdir(2) fails with EBUSY on a mount point before it checks for entries. Unlike device
+        // numbers and the mount table, that holds for bind mounts and for any spelling of the path.
+        if rmdir(path) == 0 || errno == ENOENT { return }
+        guard errno == ENOTEMPTY || errno == EEXIST else { throw SystemError("remove \(path)") }
+        guard path.utf8.count - top.utf8.count < pathBytesMax else {
+            var folder = stat()
+            guard lstat(path, &folder) == 0 else { throw SystemError("look at \(path)") }
+            guard rename(path, "\(top)/..\(folder.st_ino)") == 0 else {
+                throw SystemError("lift \(path)")
+            }
+            hasLifted = true
+            return
+        }
+        for name in try entries(of: path) {
+            try remove("\(path)/\(name)", below: top, &hasLifted)
+        }
+        guard rmdir(path) == 0 || errno == ENOENT || hasLifted else {
+            throw SystemError("remove \(path)")
+        }
+    }
+
+    /// Where a symbolic link leads; nil when it is none.
+    package static func target(of link: String) -> String? {
+        var buffer = [UInt8](repeating: 0, count: 4096)
+        let count = buffer.withUnsafeMutableBytes { bytes in
+            let pointer = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
+            return pointer.map { readlink(link, $0, bytes.count) } ?? -1
+        }
+        guard count > 0 else { return nil }
+        return String(decoding: buffer[..<count], as: UTF8.self)
+    }
+
+    private static func isDirectory(_ path: String) throws -> Bool {
+        var found = stat()
+        guard lstat(path, &found) == 0 else { throw SystemError("look at \(path)") }
+        return found.st_mode & S_IFMT == S_IFDIR
+    }
+}

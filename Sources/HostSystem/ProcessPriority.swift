@@ -1,0 +1,65 @@
+import Glibc
+package import Logging
+
+/// Keeps CPU and memory for the daemon when Pods or the container runtime want all of them. A
+/// starved daemon misses probes and heartbeats, and its node is taken for failed.
+package enum ProcessPriority {
+    /// The kubelet's score in Kubernetes: below that of every Pod.
+    private static let oomScoreAdjustment: Int = -999
+    /// `MCL_ONFAULT` (mlockall(2)): lock pages only once they are touched.
+    private static let lockOnFault: Int32 = 4
+    /// `PRIO_PROCESS` names one thread on Linux (setpriority(2)).
+    private static let threadScope: __priority_which_t = .init(PRIO_PROCESS.rawValue)
+
+    /// Does as much as the daemon's capabilities allow, and logs the rest.
+    ///
+    /// - Parameter niceness: zero leaves the CPU priority as it is.
+    package static func raise(niceness: Int, _ logger: Logger) {
+        func attempt(_ protection: String, _ work: () throws -> Void) {
+            do {
+                try work()
+            } catch {
+                logger.info("running without \(protection)", metadata: ["error": "\(error)"])
+            }
+        }
+        attempt("CPU priority") { if niceness != 0 { try renice(to: niceness) } }
+        attempt("protection from the OOM killer", lowerOOMScore)
+        attempt("locked memory", lockMemory)
+    }
+
+    /// Doubles the nice value of the calling thread, which answers probes and heartbeats. A hundred
+    /// Pods that stop at once are a hundred runnable processes, and they outweigh nice -10.
+    package static func raiseLoop(niceness: Int) {
+        guard niceness < 0 else { return }
+        // The kernel clamps the value, and `raise` has logged a missing capability.
+        setpriority(threadScope, 0, Int32(2 * niceness))
+    }
+
+    /// On Linux each thread has its own; new threads and child processes inherit it.
+    private static func renice(to niceness: Int) throws {
+        for thread in try FileTree.entries(of: "/proc/self/task").compactMap({ id_t($0) }) {
+            guard setpriority(threadScope, thread, Int32(niceness)) == 0 || errno == ESRCH else {
+                throw SystemError("set the nice value")
+            }
+        }
+    }
+
+    private static func lowerOOMScore() throws {
+        let file = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC)
+        guard file >= 0 else { throw SystemError("open oom_score_adj") }
+        defer { close(file) }
+        let text = Array("\(oomScoreAdjustment)".utf8)
+        guard write(file, text, text.count) == text.count else {
+            throw SystemError("set oom_score_adj")
+        }
+    }
+
+    /// The program's code is always locked: under pressure the kernel drops it like any cached
+    /// file. The heap is locked only where there is swap, as malloc cannot trim locked arenas.
+    private static func lockMemory() throws {
+        let hasSwap = (try? SystemFile.text(of: "/proc/swaps"))?.contains("\n/") ?? false
+        guard mlockall(MCL_CURRENT | lockOnFault | (hasSwap ? MCL_FUTURE : 0)) == 0 else {
+            throw SystemError("mlockall")
+        }
+    }
+}

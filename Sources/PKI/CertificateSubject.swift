@@ -1,0 +1,92 @@
+package import APIServer
+package import Base
+import Crypto
+import Foundation
+import SwiftASN1
+import X509
+
+/// Who a peer is, as its verified certificate says.
+package struct CertificateSubject: Sendable, Equatable {
+    package let commonName: String
+    package let organizations: [String]
+    /// The id of the authority that issued the certificate.
+    package let authority: String
+    /// Which certification of the machine this is; zero for users.
+    package let serial: UInt64
+    /// When the certificate is good no more, in seconds of Unix time.
+    package let expiry: Int64
+    /// SHA-256 of the certificate in hexadecimal.
+    package let fingerprint: String
+    /// Who sends the requests of a connection with this certificate.
+    package let user: UserInfo
+
+    /// Reads the subject out of a certificate in DER form, which TLS has verified.
+    package init?(der: [UInt8]) {
+        guard let certificate = try? Certificate(derEncoded: der) else { return nil }
+        self.init(certificate, der)
+    }
+
+    /// Reads the subject out of a client's certificate that nobody has verified: nil unless one of
+    /// the authorities (in PEM) issued it, for a client with a name, and it is valid now.
+    package init?(der: [UInt8], issuedBy authorities: [String], at now: WallTime) {
+        guard let certificate = try? Certificate(derEncoded: der),
+            certificate.notValidBefore <= now.date, now.date <= certificate.notValidAfter,
+            let usages = try? certificate.extensions.extendedKeyUsage,
+            usages.contains(.clientAuth) || usages.contains(.any)
+        else { return nil }
+        let isIssued = authorities.contains { text in
+            guard let authority = try? Certificate(pemEncoded: text) else { return false }
+            return authority.subject == certificate.issuer
+                && authority.publicKey.isValidSignature(certificate.signature, for: certificate)
+        }
+        guard isIssued, !Self.attributes(of: certificate.subject).commonName.isEmpty else {
+            return nil
+        }
+        self.init(certificate, der)
+    }
+
+    private init(_ certificate: Certificate, _ der: [UInt8]) {
+        fingerprint = SHA256.hash(data: der).hexadecimal
+        expiry = Int64(certificate.notValidAfter.timeIntervalSince1970)
+        (commonName, organizations) = Self.attributes(of: certificate.subject)
+        authority = ClusterAuthority.id(of: certificate.issuer)
+        serial = ClusterAuthority.machineSerial(certificate.serialNumber) ?? 0
+        user = UserInfo(
+            name: commonName, groups: organizations + [UserInfo.authenticated],
+            extra: [
+                UserInfo.Extra(
+                    name: "authentication.kubernetes.io/credential-id",
+                    values: ["X509SHA256=\(fingerprint)"])
+            ])
+    }
+
+    static func attributes(
+        of name: DistinguishedName
+    ) -> (commonName: String, organizations: [String]) {
+        var commonName = ""
+        var organizations: [String] = []
+        for attribute in name.flatMap({ Array($0) }) {
+            // Texts in the encodings that RFC 5280 §4.1.2.6 deprecates name nobody.
+            guard let value = String(attribute.value) else { continue }
+            if attribute.type == .RDNAttributeType.commonName { commonName = value }
+            if attribute.type == .RDNAttributeType.organizationName {
+                organizations.append(value)
+            }
+        }
+        return (commonName, organizations)
+    }
+
+    /// The machine that the certificate names, if it is a machine's.
+    package var machine: MachineName? {
+        guard organizations.contains("system:nodes"), commonName.hasPrefix("system:node:")
+        else { return nil }
+        return MachineName(String(commonName.dropFirst("system:node:".count)))
+    }
+}
+
+extension Sequence<UInt8> {
+    /// As fingerprints are written.
+    package var hexadecimal: String {
+        map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    }
+}

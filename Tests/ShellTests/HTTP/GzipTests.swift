@@ -1,0 +1,43 @@
+import Base
+import Foundation
+import HTTP
+import Testing
+
+@Suite struct GzipTests {
+    /// The gzip program also verifies the checksum and the length.
+    private func decompress(_ bytes: [UInt8]) throws -> [UInt8] {
+        let file = FileManager.default.temporaryDirectory.appending(path: "podmesh-\(UUID()).gz")
+        try Data(bytes).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        let (process, output) = (Process(), Pipe())
+        process.executableURL = URL(filePath: "/bin/gzip")
+        process.arguments = ["--decompress", "--stdout", file.path]
+        process.standardOutput = output
+        try process.run()
+        let data = output.fileHandleForReading.readDataToEndOfFile()
+        process.waitUntilExit()
+        try #require(process.terminationStatus == 0)
+        return Array(data)
+    }
+
+    @Test(arguments: [0, 3, 65_536, 1_000_000])
+    func `gzip reads back incompressible bytes`(_ count: Int) throws {
+        var random = Random(seed: 1)
+        let bytes = (0..<count).map { _ in UInt8(random.below(256)) }
+        let packed = try #require(Gzip.compress(bytes))
+        #expect(try decompress(packed) == bytes)
+    }
+
+    @Test(arguments: 1...20)
+    func `repeated words shrink to less than half and come back`(_ seed: Int) throws {
+        var random = Random(seed: UInt64(seed))
+        let words = (0..<20).map { _ in
+            (0..<(1 + random.below(30))).map { _ in UInt8(random.below(256)) }
+        }
+        var bytes: [UInt8] = []
+        while bytes.count < seed * 20_000 { bytes += words[random.below(words.count)] }
+        let packed = try #require(Gzip.compress(bytes))
+        #expect(try decompress(packed) == bytes)
+        #expect(packed.count < bytes.count / 2)
+    }
+}
