@@ -133,10 +133,11 @@ import Testing
         #expect(names(cluster) == [first.name])
     }
 
-    @Test(arguments: [
-        ["nodeSelector": ["kubernetes.io/hostname": "machine-1"]], ["nodeName": "machine-1"],
-        antiAffinity("kubernetes.io/hostname"),
-    ] as [JSON])
+    @Test(
+        arguments: [
+            ["nodeSelector": ["kubernetes.io/hostname": "machine-1"]], ["nodeName": "machine-1"],
+            antiAffinity("kubernetes.io/hostname"),
+        ] as [JSON])
     func `a replica that can run nowhere else gets no replacement`(_ fields: JSON) {
         var cluster = running(fields)
         let before = names(cluster)

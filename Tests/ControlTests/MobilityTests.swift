@@ -30,18 +30,19 @@ import Testing
 
     private func pod(_ cluster: ControlHarness) -> Pod? { cluster.api[Self.key].map(Pod.init) }
 
-    @Test(arguments: [
-        [
-            "affinity": [
-                "podAntiAffinity": [
-                    "requiredDuringSchedulingIgnoredDuringExecution": [
-                        ["topologyKey": hostname, "labelSelector": selector]
+    @Test(
+        arguments: [
+            [
+                "affinity": [
+                    "podAntiAffinity": [
+                        "requiredDuringSchedulingIgnoredDuringExecution": [
+                            ["topologyKey": hostname, "labelSelector": selector]
+                        ]
                     ]
                 ]
-            ]
-        ],
-        ["containers": [["name": "c", "ports": [["containerPort": 53, "hostPort": 53]]]]],
-    ] as [JSON])
+            ],
+            ["containers": [["name": "c", "ports": [["containerPort": 53, "hostPort": 53]]]]],
+        ] as [JSON])
     func `Pods that exclude each other are pinned once every node has one`(_ fields: JSON) {
         #expect(running(fields, replicas: 2).pods().map(\.mobility) == [.movable, .movable])
         #expect(running(fields, replicas: 3).pods().map(\.mobility) == [.pinned, .pinned, .pinned])
