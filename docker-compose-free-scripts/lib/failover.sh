@@ -1,3 +1,4 @@
+# shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # The benchmarks that kill a machine. Sourced by bench.
 
 # Six Pods with the label app=bench behind a Service, two on each of three machines.
