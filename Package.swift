@@ -146,6 +146,7 @@ var targets: [Target] = [
     tests("Shell", uses: ["ClusterAdmin", "NIOEmbedded"]),
     tests("Bench", uses: ["Bench"]),
     tests("Fuzz", uses: ["Fuzz"]),
+    tests("FieldName", uses: ["APIResources"]),
     tests("Tidy", uses: []),
     tests("Journey", uses: [], exclude: ["Clients"]),
 ]
