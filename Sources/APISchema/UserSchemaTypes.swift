@@ -93,11 +93,12 @@ extension ApiextensionsV1 {
     private static let validationRule = ObjectSchema(
         .apiextensions, "ValidationRule", "An expression that must hold of a value."
     ) {
-        Field("fieldPath", .string, "The field that a refusal names, below the value.")
-        Field("message", .string, "What a refusal says.")
-        Field("messageExpression", .string, "An expression for what a refusal says.")
+        Field("fieldPath", .string, "The field that a validation error names, below the value.")
+        Field("message", .string, "The message of a validation error.")
+        Field("messageExpression", .string, "An expression for the message of a validation error.")
         Field("optionalOldSelf", .boolean, "Whether the rule holds also where no old value is.")
-        Field("reason", .string, "The reason of a refusal; FieldValueInvalid when left out.")
+        Field(
+            "reason", .string, "The reason of a validation error; FieldValueInvalid when left out.")
         Field("rule", .string, "The expression, of self and oldSelf.", required: true)
     }
 

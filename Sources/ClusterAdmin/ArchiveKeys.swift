@@ -14,7 +14,7 @@ extension KeyEnvelope.Opener {
         else {
             throw ShellError(
                 .corrupt, "read the identity in \(dataDirectory)",
-                underlying: "it holds no key; give the folder of another machine")
+                underlying: "it contains no key; use another node's data directory")
         }
         self.init(
             storage: contents.storageKeys ?? .none, vaultKeys: [name: key], passphrase: passphrase)
@@ -46,15 +46,16 @@ extension KeyEnvelope.Opener {
             text = try String(contentsOfFile: path, encoding: .utf8)
         } catch {
             let isReadable = access(path, R_OK) == 0
-            let reason = isReadable ? "it is no text in UTF-8" : String(cString: strerror(errno))
+            let reason =
+                isReadable ? "the file is not valid UTF-8" : String(cString: strerror(errno))
             throw ShellError(.badRequest, "read \(path)", underlying: reason)
         }
         let line = String(text.prefix { !$0.isNewline })
         guard line.utf8.count >= passphraseBytesMin else {
             throw ShellError(
                 .badRequest, "read \(path)",
-                underlying: "its first line is the passphrase, and must have at least"
-                    + " \(passphraseBytesMin) bytes")
+                underlying: "the passphrase on its first line must be at least"
+                    + " \(passphraseBytesMin) bytes long")
         }
         return line
     }

@@ -35,7 +35,7 @@ package struct ClusterAdministration: Sendable {
     package func removeMember(_ name: String, evenIfAlive: Bool) async throws(ShellError) {
         guard let name = MachineName(name) else {
             throw ShellError(
-                .badRequest, "remove \"\(name)\"", underlying: "that is no machine's name")
+                .badRequest, "remove \"\(name)\"", underlying: "invalid node name")
         }
         _ = try await client.delete(
             "\(ClusterRoutes.membersPath)/\(name)" + (evenIfAlive ? "?alive=true" : ""))
@@ -110,7 +110,7 @@ package struct ClusterAdministration: Sendable {
         do {
             return try JSON(parsing: bytes)
         } catch {
-            throw ShellError(.corrupt, "read the daemon's answer", underlying: "\(error)")
+            throw ShellError(.corrupt, "read the daemon's response", underlying: "\(error)")
         }
     }
 }

@@ -40,8 +40,8 @@ package struct SnapshotArchive: Sendable {
         guard store.appliedIndex == metadata.index else {
             throw ShellError(
                 .corrupt, "read the snapshot",
-                underlying: "\(path) says index \(metadata.index), but its documents are those of"
-                    + " \(store.appliedIndex). Use another backup.")
+                underlying: "\(path) is inconsistent: its header has index \(metadata.index), but"
+                    + " its objects have index \(store.appliedIndex). Use another backup.")
         }
     }
 
@@ -92,8 +92,8 @@ package struct SnapshotArchive: Sendable {
         guard let keyring else {
             throw ShellError(
                 .corrupt, "restore a snapshot",
-                underlying: "the snapshot holds no cluster's keyring. It was saved before the"
-                    + " cluster was ready; use another.")
+                underlying: "the snapshot contains no keyring because it was saved before the"
+                    + " cluster was ready; use another backup")
         }
         let restored = RaftSnapshotMetadata(
             index: metadata.index + Self.indexesSkipped, term: metadata.term + Self.termsSkipped,
@@ -108,7 +108,7 @@ package struct SnapshotArchive: Sendable {
         guard case .committed = store.apply(
             transaction.encode(), index: store.appliedIndex + 1
         ).result else {
-            throw ShellError(.corrupt, "write the new machine's identity into the snapshot")
+            throw ShellError(.corrupt, "write the new node's identity into the snapshot")
         }
         try LogDirectory.create(
             path, clusterID: keyring.clusterID, keys: cluster.founder.storageKeys,
@@ -161,10 +161,9 @@ private struct RestoredCluster {
             let box = entry.vault.box(for: vaultKey, by: machine, with: opener)
         else {
             throw ShellError(
-                .identity, "open the authority's keys with those in \(oldFolder)",
-                underlying: "the folder is of another cluster, or of a machine that was removed;"
-                    + " give the folder of another machine, or leave --identity out for a new"
-                    + " authority")
+                .identity, "decrypt the CA keys with the identity in \(oldFolder)",
+                underlying: "the directory belongs to another cluster or to a removed node; use"
+                    + " another node's data directory, or omit --identity to create a new CA")
         }
         entry.vault.keys = [name: box]
         entry.crossCertificatePEM = nil

@@ -98,7 +98,9 @@ struct KeyringTable {
         lines += [authorities.text, "", machines.text]
         for key in keyring["storageKeys"]?.array ?? [] {
             let (id, made) = (key["id"]?.string ?? "-", key["createdAt"]?.string ?? "-")
-            lines += ["", "this machine's files are sealed with key \(id), made at \(made)"]
+            lines += [
+                "", "this node's files are encrypted with storage key \(id), created at \(made)",
+            ]
         }
         text = lines.joined(separator: "\n")
     }
@@ -108,9 +110,9 @@ struct KeyringTable {
         let wait = awaited.isEmpty ? "" : "; waiting for \(awaited.joined(separator: ", "))"
         let until = keyring["keepOldUntil"]?.string ?? "-"
         return switch phase {
-        case "introducing": "introducing a new authority" + wait
-        case "moving" where awaited.isEmpty: "moved; the old authority stays trusted until \(until)"
-        case "moving": "moving to the new authority" + wait
+        case "introducing": "introducing a new CA" + wait
+        case "moving" where awaited.isEmpty: "moved; the old CA stays trusted until \(until)"
+        case "moving": "moving to the new CA" + wait
         default: "steady"
         }
     }

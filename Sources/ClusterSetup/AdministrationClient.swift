@@ -50,7 +50,8 @@ package struct AdministrationClient: Sendable {
     /// Says what to do about a daemon that does not answer.
     package static func unreachable(_ socket: String, _ error: any Error) -> ShellError {
         let isForbidden = (error as? IOError)?.errnoCode == EACCES
-        let hint = isForbidden ? "ask as root" : "is \"podmesh run\" running on this machine?"
+        let hint =
+            isForbidden ? "run this command as root" : "is \"podmesh run\" running on this machine?"
         return ShellError(
             .unreachable, "reach the daemon at \(socket)",
             underlying: "\(HTTPClient.reason(of: error)); \(hint)")

@@ -85,8 +85,8 @@ package struct ClusterJoin: Sendable {
             let port = parts.count == 2 ? Int(parts[1]) : 6443, (1...65_535).contains(port)
         else {
             throw ShellError(
-                .badRequest, "read the server \"\(server)\"",
-                underlying: "give ADDRESS or ADDRESS:PORT")
+                .badRequest, "parse --server \"\(server)\"",
+                underlying: "expected ADDRESS or ADDRESS:PORT")
         }
         self.host = String(host)
         self.port = port
@@ -124,8 +124,8 @@ package struct ClusterJoin: Sendable {
         let certificates = ClusterAuthority.certificates(inPEM: text)
         guard response.code == 200, !certificates.isEmpty else {
             throw ShellError(
-                .unreachable, "fetch the authority from \(host):\(port)",
-                underlying: "the answer is no certificate; is this a podmesh machine?")
+                .unreachable, "fetch the CA certificate from \(host):\(port)",
+                underlying: "the response is not a certificate; is this a podmesh node?")
         }
         let meant = certificates.first {
             ClusterAuthority.fingerprint(ofPEM: $0) == token.fingerprint
@@ -133,8 +133,8 @@ package struct ClusterJoin: Sendable {
         guard let meant else {
             throw ShellError(
                 .identity, "join through \(host):\(port)",
-                underlying: "the server's authority is not the one in the token; the token is of "
-                    + "another cluster, or somebody stands in between")
+                underlying: "CA fingerprint mismatch: the token belongs to another cluster, or the"
+                    + " connection is being intercepted")
         }
         return meant
     }
@@ -148,13 +148,13 @@ package struct ClusterJoin: Sendable {
             tls.trustRoots = .certificates(
                 try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8)))
         } catch {
-            throw ShellError(.identity, "read the authority", underlying: "\(error)")
+            throw ShellError(.identity, "read the CA certificate", underlying: "\(error)")
         }
         let body: [UInt8]
         do {
             body = Array(try JSONEncoder().encode(request))
         } catch {
-            throw ShellError(.badRequest, "write the join request", underlying: "\(error)")
+            throw ShellError(.badRequest, "encode the join request", underlying: "\(error)")
         }
         let response = try await ask(tls, .POST, Self.joinPath, body: body)
         guard response.code == 200,

@@ -51,7 +51,7 @@ package struct MachineCertificate {
         guard let meshAuthority = GossipAuthority(seed: secrets.meshSecretKey),
             subject.meshPublicKey.count == GossipCertificate.publicKeyBytes
         else {
-            throw ShellError(.identity, "certify the mesh key of \(name)")
+            throw ShellError(.identity, "sign the gossip certificate of \(name)")
         }
         mesh = meshAuthority.certify(
             name: name, publicKey: subject.meshPublicKey, serial: serial,

@@ -108,7 +108,7 @@ extension ControlCore {
         trimFlightOrder()
         while let ticket = flightOrder.first, let flight = flights[ticket], flight.deadline <= now {
             out.append(.mark("control.write-timed-out"))
-            let error = StatusError(.timeout, "the write was not answered in time")
+            let error = StatusError(.timeout, "the write timed out")
             onFinished(ticket, .failure(error), now, &out)
             trimFlightOrder()
         }

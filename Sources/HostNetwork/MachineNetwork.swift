@@ -236,7 +236,7 @@ package final class MachineNetwork: Sendable {
             try action()
         } catch {
             logger.error(
-                "the machine's network could not be changed", metadata: ["error": "\(error)"])
+                "failed to configure the node's network", metadata: ["error": "\(error)"])
         }
     }
 }

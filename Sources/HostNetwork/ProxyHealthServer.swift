@@ -93,7 +93,7 @@ package final class ProxyHealthServer: Sendable {
             return try server.listenPlainly(address: address, port: port).wait()
         } catch {
             logger.warning(
-                "a port for health checks could not be opened",
+                "cannot listen on a health check port",
                 metadata: ["port": "\(port)", "error": "\(error)"])
             return nil
         }

@@ -103,7 +103,7 @@ package final class File {
 
     package func size() throws(ShellError) -> Int {
         var status = stat()
-        guard fstat(descriptor, &status) == 0 else { throw .system("look at \(path)") }
+        guard fstat(descriptor, &status) == 0 else { throw .system("stat \(path)") }
         return Int(status.st_size)
     }
 
@@ -119,7 +119,7 @@ package final class File {
     /// Cuts the file at `size`.
     package func truncate(to size: Int) throws(ShellError) {
         guard ftruncate(descriptor, size) == 0 else {
-            throw .system("cut \(path) at byte \(size)")
+            throw .system("truncate \(path) at byte \(size)")
         }
     }
 
@@ -135,7 +135,7 @@ package final class File {
     /// Puts the position at `offset`.
     func seek(to offset: Int) throws(ShellError) {
         guard lseek(descriptor, offset, SEEK_SET) == offset else {
-            throw .system("go to byte \(offset) of \(path)")
+            throw .system("seek to byte \(offset) of \(path)")
         }
     }
 
@@ -151,7 +151,7 @@ package enum Folder {
     /// Makes the folder, for its owner only, when there is none. The one above must exist.
     package static func make(_ path: String) throws(ShellError) {
         guard mkdir(path, 0o700) == 0 else {
-            guard errno == EEXIST else { throw .system("make \(path)") }
+            guard errno == EEXIST else { throw .system("create \(path)") }
             return
         }
         // Without this a power cut could take the new folder away with all that was promised in it.
@@ -224,15 +224,15 @@ extension ShellError {
         case EROFS:
             return ShellError(
                 .readOnly, operation,
-                underlying: "\(text); mount it writable, then start again")
+                underlying: "\(text); remount it read-write, then restart")
         case EIO:
             return ShellError(
                 .inputOutput, operation,
-                underlying: "\(text); see the kernel log, the device may be failing")
+                underlying: "\(text); check the kernel log, the disk may be failing")
         case EACCES, EPERM:
             return ShellError(
                 .other, operation,
-                underlying: "\(text); podmesh runs as root")
+                underlying: "\(text); podmesh must run as root")
         default:
             return ShellError(.other, operation, underlying: text)
         }

@@ -6,7 +6,7 @@ package enum FileTree {
     package static func entries(of path: String) throws -> [String] {
         guard let names = Folder.names(in: path) else {
             if errno == ENOENT { return [] }
-            throw SystemError("read folder \(path)")
+            throw SystemError("read directory \(path)")
         }
         return names.sorted()
     }
@@ -47,9 +47,9 @@ package enum FileTree {
         guard errno == ENOTEMPTY || errno == EEXIST else { throw SystemError("remove \(path)") }
         guard path.utf8.count - top.utf8.count < pathBytesMax else {
             var folder = stat()
-            guard lstat(path, &folder) == 0 else { throw SystemError("look at \(path)") }
+            guard lstat(path, &folder) == 0 else { throw SystemError("stat \(path)") }
             guard rename(path, "\(top)/..\(folder.st_ino)") == 0 else {
-                throw SystemError("lift \(path)")
+                throw SystemError("move \(path)")
             }
             hasLifted = true
             return
@@ -75,7 +75,7 @@ package enum FileTree {
 
     private static func isDirectory(_ path: String) throws -> Bool {
         var found = stat()
-        guard lstat(path, &found) == 0 else { throw SystemError("look at \(path)") }
+        guard lstat(path, &found) == 0 else { throw SystemError("stat \(path)") }
         return found.st_mode & S_IFMT == S_IFDIR
     }
 }

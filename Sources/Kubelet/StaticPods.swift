@@ -80,12 +80,14 @@ struct StaticPods: Sendable {
 
     private static func fault(in manifest: JSON) -> String? {
         let pod = Pod(manifest)
-        guard manifest["kind"]?.string == "Pod" else { return "a manifest is of no Pod" }
+        guard manifest["kind"]?.string == "Pod" else {
+            return "a static pod manifest is not of kind Pod"
+        }
         guard !pod.name.isEmpty else { return "a static pod has no name" }
         guard !pod.containers.isEmpty else { return "static pod \(pod.name) has no containers" }
         let needs = PodNeeds(pod, volumes: pod.volumes)
         guard needs.documents.isEmpty, needs.tokens.isEmpty else {
-            return "static pod \(pod.name) may not reference objects of the API"
+            return "static pod \(pod.name) may not reference API objects"
         }
         return nil
     }

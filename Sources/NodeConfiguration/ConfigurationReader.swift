@@ -43,7 +43,7 @@ final class ConfigurationReader {
     func string(_ name: String, or fallback: String) throws(ConfigurationError) -> String {
         guard let node = node(name) else { return fallback }
         guard case .scalar(let scalar) = node, !scalar.string.isEmpty else {
-            throw Self.error(file, node, "\(path)\(name) must be a text")
+            throw Self.error(file, node, "\(path)\(name) must be a string")
         }
         return scalar.string
     }
@@ -88,12 +88,12 @@ final class ConfigurationReader {
     func strings(_ name: String) throws(ConfigurationError) -> [String] {
         guard let node = node(name) else { return [] }
         guard case .sequence(let sequence) = node else {
-            throw Self.error(file, node, "\(path)\(name) must be a list of texts")
+            throw Self.error(file, node, "\(path)\(name) must be a list of strings")
         }
         var values: [String] = []
         for element in sequence {
             guard case .scalar(let scalar) = element else {
-                throw Self.error(file, element, "\(path)\(name) must be a list of texts")
+                throw Self.error(file, element, "\(path)\(name) must be a list of strings")
             }
             values.append(scalar.string)
         }

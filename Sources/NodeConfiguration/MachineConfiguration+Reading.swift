@@ -14,7 +14,7 @@ extension MachineConfiguration {
         } catch {
             let reason =
                 access(file, R_OK) == 0
-                ? "is no text in UTF-8"
+                ? "is not valid UTF-8"
                 : "\(String(cString: strerror(errno))); --config names another file"
             throw ConfigurationError(file: file, line: nil, column: nil, message: reason)
         }
@@ -81,7 +81,7 @@ extension MachineConfiguration {
             try section.check(
                 "virtualAddress",
                 IPv4Address(api.virtualAddress) != nil && api.virtualAddress != address,
-                "must be an IPv4 address that no machine has")
+                "must be an IPv4 address that no node uses")
         }
         try reader.section("mesh") { section throws(ConfigurationError) in
             mesh.port = try section.integer("port", or: mesh.port, in: ports)

@@ -22,7 +22,8 @@ package enum Mobility: String, Sendable {
             switch self {
             case .movable: ("CanRunElsewhere", "The Pod is fenced if its node loses its lease.")
             case .pinned: ("PinnedToNode", "The Pod is not fenced: \(obstacle).")
-            case .pending: ("WaitingForNode", "The node has not yet confirmed that it fences.")
+            case .pending:
+                ("WaitingForNode", "The node has not yet confirmed that it will fence the Pod.")
             }
         var condition = Condition(
             type: Self.conditionType, status: rawValue, reason: reason, message: message)

@@ -73,8 +73,8 @@ package struct HTTPClient {
         case let error as IOError: String(cString: strerror(error.errnoCode))
         case let error as NIOConnectionError:
             error.connectionErrors.first.map { reason(of: $0.error) }
-                ?? "no address of \(error.host) is known"
-        case ChannelError.connectTimeout: "no answer in time"
+                ?? "cannot resolve \(error.host)"
+        case ChannelError.connectTimeout: "timed out waiting for a response"
         case ChannelError.eof: "the connection was closed"
         default: "\(error)"
         }

@@ -70,12 +70,12 @@ package enum RaftReplayError: Error, Equatable, Sendable, CustomStringConvertibl
 
     package var description: String {
         switch self {
-        case .badRecord(let number, let error): "record \(number) of the log: \(error)"
+        case .badRecord(let number, let error): "WAL record \(number): \(error)"
         case .gap(let expected, let found):
-            "the log has entry \(found) where entry \(expected) must be"
-        case .termFell(let index): "entry \(index) of the log is older than the one before"
+            "the WAL has entry \(found) where entry \(expected) was expected"
+        case .termFell(let index): "WAL entry \(index) has an older term than the previous entry"
         case .snapshotMissing(let index):
-            "the log starts after a snapshot at \(index), which is missing"
+            "the WAL starts after a snapshot at index \(index), which is missing"
         }
     }
 }

@@ -7,35 +7,35 @@ import Fuzz
 struct FuzzCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "podmesh-fuzz",
-        abstract: "Gives nearly right bytes to every reader of bytes from outside.",
+        abstract: "Fuzz every decoder of untrusted input.",
         discussion: """
-            Each decoder runs in a process of its own. When that traps, hangs, wants too much \
-            memory, or breaks a rule, the input is written to the folder of findings, and the \
-            command that repeats it is printed. The exit code is then 1.
+            Each decoder runs in its own process. If it crashes, hangs, uses too much memory or \
+            violates an invariant, the input is saved in the findings directory, the command that \
+            reproduces it is printed, and the exit code is 1.
             """)
 
-    @Argument(help: "Decoders; all of them when left out. --list names them.")
+    @Argument(help: "Decoders to fuzz; all by default. See --list.")
     var decoders: [String] = []
 
-    @Flag(help: "Name the decoders and end.")
+    @Flag(help: "List the decoders and exit.")
     var list = false
 
-    @Option(help: "How long each decoder is tried.")
+    @Option(help: "How long to fuzz each decoder.")
     var seconds = 20
 
-    @Option(help: "The seed; drawn when left out. The same seed tries the same inputs.")
+    @Option(help: "The seed; random by default. The same seed produces the same inputs.")
     var seed: UInt64?
 
-    @Option(help: "Decoders that run at once.")
+    @Option(help: "Number of decoders to run in parallel.")
     var jobs = 2
 
-    @Option(help: "A folder with a folder of inputs for each decoder, to start from.")
+    @Option(help: "Corpus directory, with a subdirectory of inputs for each decoder.")
     var corpora = "Tests/Corpora"
 
-    @Option(help: "Where inputs that break something are written.")
+    @Option(help: "Directory for failing inputs.")
     var findings = "fuzz-findings"
 
-    @Option(help: "Try only the input in this file.")
+    @Option(help: "Run only the input in this file.")
     var input: String?
 
     @Option(help: .private)
@@ -70,7 +70,7 @@ struct FuzzCommand: ParsableCommand {
         guard !names.isEmpty else { return FuzzDecoder.all }
         return try names.map { name in
             guard let decoder = FuzzDecoder.all.first(where: { $0.name == name }) else {
-                throw ValidationError("no decoder \"\(name)\"; --list names them")
+                throw ValidationError("unknown decoder \"\(name)\"; see --list")
             }
             return decoder
         }

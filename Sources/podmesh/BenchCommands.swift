@@ -5,11 +5,11 @@ import Foundation
 struct BenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bench",
-        abstract: "Measure podmesh on this machine, beside the programs it replaces.",
+        abstract: "Benchmark podmesh on this host against the programs it replaces.",
         discussion: """
-            Each figure is printed with its bound, the same figure of a peer measured in the same \
-            run where there is one, and whether the bound is met. The exit code is 1 when a bound \
-            is missed. What a bench starts it also ends, on Ctrl-C too.
+            Each result is printed with its target, whether the target is met, and the result of a \
+            comparable program in the same run, if there is one. The exit code is 1 if a target \
+            is missed. A benchmark stops every process that it starts, also on Ctrl-C.
             """,
         subcommands: [
             BenchRaftCommand.self, BenchStoreCommand.self, BenchNoiseCommand.self,
@@ -21,10 +21,10 @@ struct BenchCommand: AsyncParsableCommand {
 
 /// The options that every bench has.
 struct BenchOptions: ParsableArguments {
-    @Flag(help: "Measure briefly: under a minute, with more noise.")
+    @Flag(help: "Run for under a minute, with noisier results.")
     var quick = false
 
-    @Flag(help: "Install a missing peer with apt-get.")
+    @Flag(help: "Install etcd or Serf with apt-get if it is missing.")
     var installPeers = false
 
     /// Prints what repeats this run, and what a bench tells. A bound that is missed is a failure.
@@ -38,16 +38,16 @@ struct BenchOptions: ParsableArguments {
 struct BenchStoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "store",
-        abstract: "Measure the Store: memory, restart and watches, beside etcd.",
+        abstract: "Compare the store's memory, restart time and watches with etcd.",
         discussion: """
-            Fills the Store of a real daemon and Debian's etcd-server with 100,000 Pods of 3 KB, \
-            starts both again, and lets 10,000 clients watch one object. Needs root and 20,000 \
-            open files (ulimit -n). docs/performance.md tells what is compared.
+            Fills a real daemon's store and Debian's etcd-server with 100,000 Pods of 3 KB, \
+            restarts both, and has 10,000 clients watch one object. Needs root and 20,000 open \
+            files (ulimit -n). See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "A folder on the disk to measure; everything in it is removed at the end.")
+    @Option(help: "A directory on the disk to measure; its contents are removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {
@@ -60,8 +60,8 @@ struct BenchStoreCommand: AsyncParsableCommand {
 struct BenchJSONCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "json",
-        abstract: "Measure how long a document takes to be read, checked, patched and written.",
-        discussion: "On one processor, without sockets or disks. Takes some seconds.")
+        abstract: "Measure parsing, validating, patching and encoding an object.",
+        discussion: "Uses one CPU and no sockets or disks. Takes a few seconds.")
 
     @OptionGroup var options: BenchOptions
 
@@ -81,12 +81,12 @@ struct BenchAPICommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Measure beside Kubernetes, whose servers are in this folder.",
+            "Compare with the Kubernetes servers in this directory.",
             discussion: "kube-apiserver, kube-controller-manager and kube-scheduler; etcd there or "
                 + "in PATH. Needs kubectl.", valueName: "folder"), completion: .directory)
     var kubernetes: String?
 
-    @Option(help: "A folder on the disk to measure; everything in it is removed at the end.")
+    @Option(help: "A directory on the disk to measure; its contents are removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {
@@ -98,16 +98,16 @@ struct BenchAPICommand: AsyncParsableCommand {
 struct BenchRaftCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "raft",
-        abstract: "Measure writes and linearizable reads through the log, beside etcd.",
+        abstract: "Compare Raft writes and linearizable reads with etcd.",
         discussion: """
             Starts real daemons and Debian's etcd-server in network namespaces, with one voter and \
-            with three, and lets them answer the same load in turns. Needs root. A full run takes \
-            under five minutes. docs/performance.md tells what is compared.
+            with three, and puts each under the same load in turn. Needs root. A full run takes \
+            under five minutes. See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "A folder on the disk to measure; everything in it is removed at the end.")
+    @Option(help: "A directory on the disk to measure; its contents are removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {
@@ -120,7 +120,7 @@ struct BenchRaftCommand: AsyncParsableCommand {
 /// The process that `bench raft` lets ask its servers.
 struct BenchLoadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "load", abstract: "Put a server under load and print what it did, as JSON.",
+        commandName: "load", abstract: "Put a server under load and print the results as JSON.",
         shouldDisplay: false)
 
     @Argument(help: "A file with the load's settings.", completion: .file(extensions: ["json"]))
@@ -138,22 +138,22 @@ struct BenchLoadCommand: AsyncParsableCommand {
 struct BenchMeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "mesh",
-        abstract: "Measure detection of failures, spread and traffic of the mesh, beside Serf.",
+        abstract: "Compare gossip failure detection, dissemination and traffic with Serf.",
         discussion: """
-            First in virtual time, with Serf's parameters in the same core beside ours; then with \
-            real agents and Debian's serf in network namespaces, which are killed. Needs root, \
-            and hours for all of it; --part and --machines choose.
+            Runs first in virtual time, with podmesh's parameters and then Serf's in the same \
+            core; then kills real agents and Debian's serf in network namespaces. Needs root. A \
+            full run takes hours; select parts with --part and --machines.
             """)
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "Decides everything in virtual time.")
+    @Option(help: "The seed for the runs in virtual time.")
     var seed: UInt64 = 1
 
-    @Option(help: "Measure only this; may be given several times.")
+    @Option(help: "Measure only this part; may be repeated.")
     var part: [MeshBench.Part] = []
 
-    @Option(help: "Measure only meshes of so many machines in virtual time.")
+    @Option(help: "In virtual time, measure only clusters of this many nodes.")
     var machines: Int?
 
     func validate() throws {
@@ -175,13 +175,13 @@ extension MeshBench.Part: ExpressibleByArgument {}
 /// The process of which `bench mesh` runs one in each namespace.
 struct MeshAgentCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "mesh-agent", abstract: "Be a member of a mesh and nothing else.",
+        commandName: "mesh-agent", abstract: "Run a gossip member without a daemon.",
         shouldDisplay: false)
 
-    @Argument(help: "The number of the machine.")
+    @Argument(help: "The node's number.")
     var index: Int
 
-    @Option(help: "What the keys of all agents come from: 64 hexadecimal digits.")
+    @Option(help: "The secret from which all agents' keys derive: 64 hexadecimal digits.")
     var secret: String
 
     func run() throws {

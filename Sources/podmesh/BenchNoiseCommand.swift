@@ -5,33 +5,33 @@ import Bench
 struct BenchNoiseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "noise",
-        abstract: "Flood a machine's mesh port with datagrams that it must refuse.",
+        abstract: "Flood a node's gossip port with datagrams that it must reject.",
         discussion: """
-            Shows what noise costs: run it beside a mesh on this computer, and watch the daemon's \
-            processor time, its metrics (podmesh_gossip_datagrams_dropped_total) and whether it \
-            suspects anybody. Only directly attached networks are reached. \
-            docs/gossip.md tells what a machine does with them.
+            Shows what invalid traffic costs. Run it against a cluster on this host, and watch the \
+            daemon's CPU time, its metrics (podmesh_gossip_datagrams_dropped_total) and whether \
+            it suspects any node. The target must be on a directly attached network. \
+            docs/internals/gossip.md explains how a node handles these datagrams.
             """)
 
-    @Argument(help: "The machine's mesh, as ADDRESS or ADDRESS:PORT.")
+    @Argument(help: "The node's gossip address, as ADDRESS or ADDRESS:PORT.")
     var target: String
 
     @Option(help: "random, stranger, forged or certificate: how much the sender knows.")
     var kind = NoiseFlood.Kind.random
 
-    @Option(help: "Datagrams a second.")
+    @Option(help: "Datagrams per second.")
     var rate = 100_000
 
-    @Option(help: "How long, at most 60 seconds.")
+    @Option(help: "Duration in seconds, at most 60.")
     var seconds = 10
 
-    @Option(help: "Bytes of a datagram.")
+    @Option(help: "Datagram size in bytes.")
     var bytes = 200
 
-    @Option(help: "The target's keyID of \"podmesh members --output json\".")
+    @Option(help: "The target's keyID, from \"podmesh members --output json\".")
     var recipient = "0"
 
-    @Option(help: "The keyID of the peer whom forged datagrams claim to be of.")
+    @Option(help: "The keyID of the peer that forged datagrams impersonate.")
     var sender = "0"
 
     func validate() throws {
@@ -47,7 +47,7 @@ struct BenchNoiseCommand: AsyncParsableCommand {
             let port = parts.count == 2 ? UInt16(parts[1]) : 7_946,
             let recipient = UInt64(recipient, radix: 16), let sender = UInt64(sender, radix: 16)
         else {
-            throw ValidationError("give ADDRESS:PORT, and key ids in hexadecimal")
+            throw ValidationError("expected ADDRESS:PORT, and key IDs in hexadecimal")
         }
         let flood = NoiseFlood(
             target: NoiseFlood.PeerTarget(address: address, port: port), kind: kind,

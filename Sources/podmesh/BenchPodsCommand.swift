@@ -5,22 +5,22 @@ import Foundation
 struct BenchPodsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pods",
-        abstract: "Measure the start of many Pods, beside the container runtime alone.",
+        abstract: "Compare the start of many Pods with the container runtime alone.",
         discussion: """
-            Runs on a machine with a container runtime, the image busybox and no daemon. First \
-            the Pods are made by driving the runtime directly, then by a daemon that is started \
-            for it. Needs root. docs/performance.md tells what is compared.
+            Needs root and a node with a container runtime, the busybox image and no daemon. \
+            Creates the Pods first by driving the runtime directly, then through a temporary \
+            daemon. See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "The configuration of this machine.", completion: .file(extensions: ["yaml"]))
+    @Option(help: "This node's configuration file.", completion: .file(extensions: ["yaml"]))
     var config = "/etc/podmesh/config.yaml"
 
     @Option(help: "How many Pods start at once.")
     var pods = 100
 
-    @Option(help: "A folder for Pods' files and logs; everything in it is removed at the end.")
+    @Option(help: "A directory for Pod files and logs; its contents are removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {
@@ -37,21 +37,21 @@ struct BenchPodsCommand: AsyncParsableCommand {
 struct BenchProbesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "probes",
-        abstract: "Measure what Pods with an exec probe each second cost the daemon.",
+        abstract: "Measure the daemon's cost of Pods with one exec probe per second.",
         discussion: """
-            The container runtime is pretended, so the figures are the daemon's alone. Needs root \
-            and a machine without a daemon. docs/performance.md tells what is compared.
+            The container runtime is a stub, so the results cover only the daemon. Needs root and \
+            a node without a daemon. See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "The configuration of this machine.", completion: .file(extensions: ["yaml"]))
+    @Option(help: "This node's configuration file.", completion: .file(extensions: ["yaml"]))
     var config = "/etc/podmesh/config.yaml"
 
     @Option(help: "How many Pods.")
     var pods = 250
 
-    @Option(help: "A folder for Pods' files and logs; everything in it is removed at the end.")
+    @Option(help: "A directory for Pod files and logs; its contents are removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {

@@ -12,11 +12,11 @@ import PKI
 
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "init", abstract: "Create a cluster with this machine as its first member.",
+        commandName: "init", abstract: "Create a cluster with this node as its first member.",
         discussion: """
-            Makes the cluster's authority, this machine's identity and an empty log in the \
-            configuration's dataDirectory, prints the token with which other machines join, and \
-            writes an administrator's kubeconfig.
+            Creates the cluster CA, this node's identity and an empty WAL in the configured \
+            dataDirectory, prints a join token for other nodes, and writes an administrator's \
+            kubeconfig.
             """)
 
     @OptionGroup var machine: ConfigurationOption
@@ -36,12 +36,12 @@ struct InitCommand: AsyncParsableCommand {
         try result.kubeconfig.write(to: kubeconfig)
         remark(
             """
-            Created a cluster in \(configuration.dataDirectory). Start this machine with
+            Created a cluster in \(configuration.dataDirectory). Start this node with
 
                 podmesh run --config \(machine.path)
 
-            The administrator's kubeconfig is \(kubeconfig). Other machines join with this \
-            token, which is good for a day:
+            The administrator's kubeconfig is \(kubeconfig). Other nodes can join with this token, \
+            which is valid for 24 hours:
 
             """)
         print(result.joinToken)
@@ -50,11 +50,11 @@ struct InitCommand: AsyncParsableCommand {
 
 struct JoinCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "join", abstract: "Enter this machine into a cluster.")
+        commandName: "join", abstract: "Join this node to a cluster.")
 
     @OptionGroup var machine: ConfigurationOption
 
-    @Option(help: "A machine of the cluster, as ADDRESS or ADDRESS:PORT of its API.")
+    @Option(help: "The API of any node in the cluster, as ADDRESS or ADDRESS:PORT.")
     var server: String
 
     @Option(help: "The join token that \"podmesh init\" or \"podmesh token create\" printed.")
@@ -77,8 +77,8 @@ struct JoinCommand: AsyncParsableCommand {
 
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Run this machine's daemon in the foreground.",
-        discussion: "SIGTERM and SIGINT leave the mesh in order; Pods keep running.")
+        commandName: "run", abstract: "Run this node's daemon in the foreground.",
+        discussion: "On SIGTERM or SIGINT the daemon exits gracefully; Pods keep running.")
 
     @OptionGroup var machine: ConfigurationOption
 
@@ -89,12 +89,12 @@ struct RunCommand: AsyncParsableCommand {
 
 struct ForgetCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "forget", abstract: "Let this machine forget its cluster.",
+        commandName: "forget", abstract: "Move this node's identity and cluster state aside.",
         discussion: """
-            Before the machine joins anew, or begins from a backup: sets its identity, its log and \
-            its copy of the Store aside, in a new folder in the dataDirectory. The data of \
-            claims stays in place. The daemon must be stopped. The cluster forgets the machine by \
-            "podmesh members remove NAME".
+            Use this before the node rejoins or restores a backup. It moves the node's identity, \
+            WAL and snapshot to a new directory under dataDirectory. PVC data stays in place. The \
+            daemon must be stopped. To remove the node from the cluster, run "podmesh members \
+            remove NAME" on another node.
             """)
 
     @OptionGroup var machine: ConfigurationOption
@@ -102,17 +102,17 @@ struct ForgetCommand: ParsableCommand {
     func run() throws {
         let configuration = try machine.read()
         let old = try DataDirectory.forget(configuration.dataDirectory)
-        remark("\(configuration.name) is in no cluster now. What it knew is in \(old).\n")
+        remark("\(configuration.name) is in no cluster now. Its old state is in \(old).\n")
     }
 }
 
 /// Started by the daemon, and by nobody else.
 struct GuardCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "guard", abstract: "End Pods whose machine has lost contact.",
+        commandName: "guard", abstract: "Fence Pods when this node's lease expires.",
         shouldDisplay: false)
 
-    @Argument(help: "What to end, and when.")
+    @Argument(help: "The file that lists the Pods and their deadlines.")
     var file: String
 
     func run() throws {
@@ -124,16 +124,16 @@ struct GuardCommand: ParsableCommand {
 
 struct TokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Manage the tokens with which machines join.",
+        commandName: "token", abstract: "Manage join tokens.",
         subcommands: [Create.self])
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a join token and print it.")
+            abstract: "Create a join token and print it.")
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Option(help: "How many hours the token admits machines.")
+        @Option(help: "How many hours the token is valid.")
         var hours = 24
 
         func validate() throws {
@@ -153,7 +153,7 @@ struct TokenCommand: AsyncParsableCommand {
 struct KubeconfigCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "kubeconfig",
-        abstract: "Print a new administrator's kubeconfig for this machine's API.")
+        abstract: "Print a new administrator's kubeconfig for this node's API.")
 
     @OptionGroup var machine: ConfigurationOption
 

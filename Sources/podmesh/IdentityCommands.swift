@@ -6,12 +6,12 @@ extension OutputForm: ExpressibleByArgument {}
 
 struct MembersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "members", abstract: "List or remove the machines of the mesh.",
+        commandName: "members", abstract: "List or remove the cluster's nodes.",
         subcommands: [List.self, Remove.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the machines of the mesh as this one sees them.")
+            abstract: "List the cluster's nodes as this one sees them.")
 
         @OptionGroup var machine: ConfigurationOption
 
@@ -27,24 +27,23 @@ struct MembersCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Remove a machine from the cluster and bar it.",
+            abstract: "Remove a node from the cluster and revoke its certificates.",
             discussion: """
-                Every machine refuses the removed one's datagrams, connections and certificates \
-                from now on, and its Node and its Pods are deleted. It comes back only with an \
-                empty data folder and a token made after its removal. A machine that is alive is \
-                removed only with --yes. A voter that the others need for their quorum is not \
-                removed.
+                All nodes reject the removed node's gossip, connections and certificates, and its \
+                Node and Pods are deleted. It can rejoin only after "podmesh forget", with a \
+                token created after its removal. Removing a live node requires --yes. A voter \
+                that the quorum needs cannot be removed.
 
-                A machine that may be in wrong hands knows the authority's private keys. Remove \
-                it, then replace the authority: podmesh keyring rotate --now
+                A compromised node has the CA's private keys. Remove it, then rotate the CA: \
+                podmesh keyring rotate --now
                 """)
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Argument(help: "The machine's name, as \"podmesh members\" shows it.")
+        @Argument(help: "The node's name, as \"podmesh members\" shows it.")
         var name: String
 
-        @Flag(name: [.short, .long], help: "Remove the machine even if it is alive.")
+        @Flag(name: [.short, .long], help: "Remove the node even if it is alive.")
         var yes = false
 
         func run() async throws {
@@ -58,12 +57,12 @@ struct MembersCommand: AsyncParsableCommand {
 struct KeyringCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "keyring",
-        abstract: "Show or replace the authority that certifies machines and users.",
+        abstract: "Show or rotate the CA that signs node and user certificates.",
         subcommands: [Show.self, Rotate.self], defaultSubcommand: Show.self)
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show the authorities and every machine's certificates.")
+            abstract: "Show the CAs, node certificates and storage keys.")
 
         @OptionGroup var machine: ConfigurationOption
 
@@ -79,24 +78,23 @@ struct KeyringCommand: AsyncParsableCommand {
 
     struct Rotate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Replace the authority without a stop.",
+            abstract: "Rotate the CA without downtime.",
             discussion: """
-                Makes a new authority. When every machine trusts both, every machine gets \
-                certificates of the new one; when all have, and the old one was kept long enough \
-                for clients to get new kubeconfigs ("podmesh kubeconfig"), the old one is dropped. \
-                The cluster goes on by itself wherever it was interrupted; "podmesh keyring" shows \
-                how far it is.
+                Creates a new CA. Once every node trusts both CAs, each gets certificates from the \
+                new one. The old CA is dropped when all nodes have moved and clients have had \
+                --keep-hours to get new kubeconfigs ("podmesh kubeconfig"). An interrupted \
+                rotation resumes automatically; "podmesh keyring" shows its phase.
                 """)
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Option(help: "How many hours the old authority stays trusted for clients.")
+        @Option(help: "How many hours the old CA stays trusted for clients.")
         var keepHours = 24
 
         @Flag(
             help: """
-                Wait neither for clients nor for machines that are away; also for a change that is \
-                under way. Machines that are away must join again.
+                Wait for neither clients nor offline nodes, which must then rejoin. Also applies \
+                to a rotation in progress.
                 """)
         var now = false
 

@@ -6,7 +6,7 @@ import NodeConfiguration
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Show this machine's part in the cluster, as JSON.")
+        commandName: "status", abstract: "Print this node's Raft, store and gossip state as JSON.")
 
     @OptionGroup var machine: ConfigurationOption
 
@@ -18,8 +18,8 @@ struct StatusCommand: AsyncParsableCommand {
 struct ValidateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "validate",
-        abstract: "Check this machine's configuration without starting anything.",
-        discussion: "Reads the audit policy that it names, too. Exits with 1 at a mistake.")
+        abstract: "Validate this node's configuration without starting anything.",
+        discussion: "Also validates the audit policy, if any. Exits with 1 on an error.")
 
     @OptionGroup var machine: ConfigurationOption
 
@@ -32,7 +32,7 @@ struct ValidateCommand: ParsableCommand {
 struct CompletionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "completion",
-        abstract: "Print the script by which a shell completes commands.",
+        abstract: "Print a shell completion script.",
         discussion: """
               podmesh completion bash >/etc/bash_completion.d/podmesh
               podmesh completion zsh >/usr/local/share/zsh/site-functions/_podmesh
@@ -56,7 +56,7 @@ struct CompletionCommand: ParsableCommand {
 
 struct VersionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "version", abstract: "Print the version of podmesh and of the API it speaks.")
+        commandName: "version", abstract: "Print the podmesh and Kubernetes API versions.")
 
     func run() {
         print("podmesh \(Version.text)")

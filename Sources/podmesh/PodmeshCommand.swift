@@ -7,11 +7,11 @@ import NodeConfiguration
 struct PodmeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "podmesh",
-        abstract: "Runs Pods on a mesh of equal machines and speaks the Kubernetes API.",
+        abstract: "Runs Pods on a cluster of equal nodes and serves the Kubernetes API.",
         discussion: """
-            The first machine:   podmesh init --config FILE && podmesh run --config FILE
-            Every other machine: podmesh join --config FILE --server ADDRESS --token TOKEN
-                                 podmesh run --config FILE
+            The first node:   podmesh init --config FILE && podmesh run --config FILE
+            Every other node: podmesh join --config FILE --server ADDRESS --token TOKEN
+                              podmesh run --config FILE
             """,
         version: Version.text,
         subcommands: [
@@ -26,7 +26,7 @@ struct PodmeshCommand: AsyncParsableCommand {
 struct ConfigurationOption: ParsableArguments {
     @Option(
         name: [.customLong("config"), .customShort("c")],
-        help: "The machine's configuration file.", completion: .file(extensions: ["yaml"]))
+        help: "The node's configuration file.", completion: .file(extensions: ["yaml"]))
     var path = "/etc/podmesh/config.yaml"
 
     /// The checked configuration; a mistake in it ends the command with the place of the mistake.

@@ -5,63 +5,62 @@ import Simulator
 struct SimulateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
-        abstract: "Run whole clusters in virtual time, with machines that die.",
+        abstract: "Simulate whole clusters in virtual time, with injected faults.",
         discussion: """
-            Each seed draws a network, disks, a workload and faults, and checks that no rule is \
-            broken: no acknowledged write lost, one leader a term, no container twice, every \
-            Deployment back to full strength. The same seed does the same again.
+            Each seed generates a network, disks, a workload and faults, and checks invariants: no \
+            acknowledged write is lost, each term has one leader, no container runs twice, and \
+            every Deployment recovers. The same seed always gives the same run.
 
               podmesh simulate --seed 42                     one run
               podmesh simulate --seeds 500 --jobs 2          500 runs
-              podmesh simulate --for 5m --jobs 2             until 5 minutes are over
-              podmesh simulate --hours 300 --for 5m --jobs 2 until 300 hours of clusters are over; \
-            fails when 5 minutes were not enough
-              podmesh simulate --seed 1 --fresh 77 --hours 300 --for 5m   one half of the hours \
-            from seed 1, the other one from seed 77
-              podmesh simulate -f app.yaml --nodes 50 --fail node-3@30s   what a failure does \
-            to an application
+              podmesh simulate --for 5m --jobs 2             run for 5 minutes
+              podmesh simulate --hours 300 --for 5m --jobs 2 300 cluster-hours; fails if they take \
+            more than 5 minutes
+              podmesh simulate --seed 1 --fresh 77 --hours 300 --for 5m   half of the hours from \
+            seed 1, half from seed 77
+              podmesh simulate -f app.yaml --nodes 50 --fail node-3@30s   how a node failure \
+            affects an application
 
-            Exit codes: 0 all is well; 9 fewer hours than wanted; 10 a core trapped; 11 something \
-            did not come about; 12 something happened that must never happen. \
-            docs/simulation.md explains the lines.
+            Exit codes: 0 success; 9 fewer hours than requested; 10 crash; 11 liveness failure; 12 \
+            safety violation. docs/internals/testing.md explains the traces.
             """)
 
-    @Option(help: "The first seed; random if it is not given.")
+    @Option(help: "The first seed; random by default.")
     var seed: UInt64?
 
-    @Option(help: "Run so many seeds.")
+    @Option(help: "Number of seeds to run.")
     var seeds: Int?
 
-    @Option(name: .customLong("for"), help: "Run seeds for so long: 90s, 5m, 2h.")
+    @Option(name: .customLong("for"), help: "How long to run seeds: 90s, 5m, 2h.")
     var duration: DurationArgument?
 
-    @Option(help: "Run seeds until so many cluster-hours are simulated.")
+    @Option(help: "Run seeds until this many cluster-hours are simulated.")
     var hours: Double?
 
-    @Option(help: "The seed from which the second half of the hours goes on.")
+    @Option(help: "The first seed for the second half of --hours.")
     var fresh: UInt64?
 
-    @Option(help: "Runs at a time, each in a process of its own.")
+    @Option(help: "Number of parallel runs, each in its own process.")
     var jobs = 1
 
-    @Option(help: "How many machines a cluster has. Many runs draw it.")
+    @Option(help: "Nodes per cluster. Batches vary it by default.")
     var machines: Int?
 
-    @Option(help: "storm: seconds full of faults; season: hours. Many runs mix them.")
+    @Option(help: "storm: a chaos run of seconds; season: a soak run of hours. Batches mix both.")
     var length: SimulationLength?
 
     @Flag(help: "Print every input and effect of one run, not only the last ones of a failure.")
     var trace = false
 
-    @Option(name: .customShort("f"), help: "Manifests of an application to try out.")
+    @Option(name: .customShort("f"), help: "Manifests of an application to simulate.")
     var file: String?
 
-    @Option(help: "How many machines the application's cluster has.")
+    @Option(help: "Number of nodes in the application's cluster.")
     var nodes = 3
 
     @Option(
         name: .customLong("fail"),
-        help: "Cut a machine's power at a time after the application runs: node-3@30s.")
+        help: "Cut a node's power this long after the application is running: node-3@30s.")
     var failures: [FailureArgument] = []
 
     @Flag(help: .hidden)

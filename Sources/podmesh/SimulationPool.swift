@@ -82,11 +82,11 @@ final class SimulationPool: @unchecked Sendable {
             return failed.failure?.kind.rawValue ?? 1
         }
         for task in totals.undecided {
-            print("too many orders to tell whether a history is linearizable: \(task.command)")
+            print("linearizability check inconclusive (too many orderings): \(task.command)")
         }
         print("\(totals.runs) runs: no rule was broken")
         guard let wanted = budget.hours, hours < wanted else { return 0 }
-        print("fewer than the \(wanted) cluster-hours that were wanted")
+        print("simulated fewer than the requested \(wanted) cluster-hours")
         return Self.tooFewHours
     }
 
@@ -135,7 +135,7 @@ final class SimulationPool: @unchecked Sendable {
             if let wanted = budget.hours, hours >= wanted / 2,
                 let seed = budget.freshSeed.take()
             {
-                tell("half of it is done; now seeds from \(seed)")
+                tell("halfway done; continuing from seed \(seed)")
                 budget.schedule.begin(from: seed)
             }
             return budget.schedule.take()

@@ -8,33 +8,33 @@ import NodeConfiguration
 
 struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "snapshot", abstract: "Save, check and restore the cluster's objects.",
+        commandName: "snapshot", abstract: "Back up, verify and restore the cluster's objects.",
         discussion: """
-            A snapshot file holds every object at one revision, Secrets too. It is sealed: the \
-            data folder of any machine that was in the cluster opens it, and so does a \
-            passphrase, if one was given when it was saved. docs/operations.md tells step by step \
-            how a cluster that lost its machines comes back from one.
+            A snapshot holds every object at one revision, including Secrets. It is encrypted, and \
+            can be decrypted with the data directory of any node that was a member when it was \
+            saved, or with its passphrase, if it has one. See docs/guides/backup.md for the \
+            recovery steps.
             """,
         subcommands: [Save.self, Status.self, Restore.self])
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Save the running cluster's objects into a file.",
+            abstract: "Save the running cluster's objects to a file.",
             discussion: """
-                Any machine of the cluster will do; the cluster goes on meanwhile. The file is \
-                checked before it takes its name. It is sealed for the cluster's machines: with \
-                the data folders of all of them lost, only a passphrase opens it.
+                Works on any node, while the cluster runs. The file is verified before it gets its \
+                final name. It is encrypted for the cluster's nodes: if all their data \
+                directories are lost, only a passphrase can decrypt it.
                 """)
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Argument(help: "The file to write; one of that name is replaced.", completion: .file())
+        @Argument(help: "The file to write; an existing file is replaced.", completion: .file())
         var file: String
 
         @Option(
             help: """
-                A file whose first line is a passphrase that opens the snapshot, too. Keep both \
-                apart.
+                A file whose first line is a passphrase that can also decrypt the snapshot. Store \
+                it apart from the snapshot.
                 """,
             completion: .file())
         var passphraseFile: String?
@@ -54,8 +54,8 @@ struct SnapshotCommand: AsyncParsableCommand {
             if !isCurrent {
                 remark(
                     """
-                    The cluster has no quorum now: the file holds what this machine knows, \
-                    which may lack the last writes.
+                    The cluster has no quorum now: the snapshot holds this node's local state, \
+                    which may lack the latest writes.
 
                     """)
             }
@@ -65,19 +65,19 @@ struct SnapshotCommand: AsyncParsableCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check a snapshot file and tell what it holds.",
+            abstract: "Verify a snapshot file and summarize its contents.",
             discussion: """
-                Reads every byte and every object; exits with 1 when one is damaged. On a machine \
-                that the file is sealed for nothing else is needed.
+                Reads every object, and exits with 1 if the file is corrupt. Needs no options on a \
+                node that the snapshot is encrypted for.
                 """)
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Argument(help: "The file.", completion: .file())
+        @Argument(help: "The snapshot file.", completion: .file())
         var file: String
 
         @Option(
-            help: "The data folder of a machine that the file is sealed for.",
+            help: "The data directory of a node that the snapshot is encrypted for.",
             completion: .directory)
         var identity: String?
 
@@ -100,25 +100,24 @@ struct SnapshotCommand: AsyncParsableCommand {
 
     struct Restore: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make this machine the first of a cluster that holds what the file does.",
+            abstract: "Restore a snapshot as a new cluster, with this node as its first member.",
             discussion: """
-                Writes the configuration's dataDirectory, which must be empty or not there. Then \
-                start the machine with \"podmesh run\" and let the others join anew with \
-                \"podmesh join\"; their old folders must be gone. The file is opened by --identity \
-                or --passphrase-file. Certificates and kubeconfigs of the cluster stay good with \
-                --identity.
+                Writes the configured dataDirectory, which must hold no cluster state. Then start \
+                this node with \"podmesh run\", and run \"podmesh forget\" and \"podmesh join\" \
+                on the others. Decrypt the snapshot with --identity or --passphrase-file. With \
+                --identity, existing certificates and kubeconfigs stay valid.
                 """)
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Argument(help: "The file.", completion: .file())
+        @Argument(help: "The snapshot file.", completion: .file())
         var file: String
 
         @Option(
             help: """
-                The data folder of any machine of the old cluster, such as /var/lib/podmesh/old: \
-                its key opens the file and the authority's keys. Without it the cluster gets a \
-                new authority, and clients need new kubeconfigs.
+                The data directory of any node of the old cluster, such as /var/lib/podmesh/old. \
+                Its key decrypts the snapshot and the CA keys. Without it the cluster gets a new \
+                CA, and clients need new kubeconfigs.
                 """,
             completion: .directory)
         var identity: String?
@@ -139,11 +138,11 @@ struct SnapshotCommand: AsyncParsableCommand {
             remark(
                 """
                 Restored \(summary.objects) objects into \(configuration.dataDirectory). Start \
-                this machine with
+                this node with
 
                     podmesh run --config \(machine.path)
 
-                Then make a token with "podmesh token create" and let the other machines join.
+                Then create a token with "podmesh token create" and join the other nodes.
 
                 """)
         }

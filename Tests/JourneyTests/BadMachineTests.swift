@@ -67,7 +67,7 @@ extension JourneyTests {
             try await expectRefusal(of: "nonsense", "token")
             // The right secret, but the fingerprint of some other cluster's authority.
             let other = token[..<secretEnd] + "@" + String(repeating: "0", count: 64)
-            try await expectRefusal(of: String(other), "the token is of another cluster")
+            try await expectRefusal(of: String(other), "the token belongs to another cluster")
         }
 
         @Test func `an expired token admits nobody`() async throws {

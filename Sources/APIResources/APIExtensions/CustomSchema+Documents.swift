@@ -56,7 +56,7 @@ extension CustomSchema {
     fileprivate func check(_ document: JSON, duplicates: [String]) -> SchemaReport {
         var report = SchemaReport()
         guard document.object != nil else {
-            report.typeError = "the document is no object"
+            report.typeError = "the document is not an object"
             return report
         }
         report.strictFaults = duplicates.map { "duplicate field \"\($0)\"" }

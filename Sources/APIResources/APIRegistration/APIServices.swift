@@ -10,7 +10,7 @@ extension ResourceDefinition {
         schema: ApiregistrationV1.apiService,
         columns: [
             .name, TableColumn("Service", "The Service that hosts the group version."),
-            TableColumn("Available", "Whether the server answers."), .age,
+            TableColumn("Available", "Whether the server is available."), .age,
         ],
         strategy: ResourceStrategy(
             nameFormat: .pathSegment, needsVersion: true,

@@ -78,7 +78,7 @@ extension WebhookAnswer {
         switch self {
         case .answered(let code, let body) where (200...206).contains(code):
             if let json = try? JSON(parsing: body) { return json }
-            throw WebhookFault("the answer is no JSON")
+            throw WebhookFault("the response is not valid JSON")
         case .answered(404, _):
             throw WebhookFault("the server could not find the requested resource")
         case .answered(let code, let body) where code >= 500:

@@ -96,7 +96,7 @@ extension ResourceDefinition {
     package func checkTypeMeta(_ document: JSON) throws(StatusError) {
         guard let object = document.object else {
             throw cannotBeHandled(
-                schema.check(document).typeError ?? "the document is no object")
+                schema.check(document).typeError ?? "the document is not an object")
         }
         // Some join a group to its version where the group has no name: `/v1`.
         if let version = object["apiVersion"]?.string, !version.isEmpty,

@@ -13,7 +13,7 @@ enum NodeTable {
         TableColumn("Internal-IP", "Address of the Node in the cluster.", priority: 1),
         TableColumn("External-IP", "Address of the Node outside the cluster.", priority: 1),
         TableColumn("OS-Image", "Distribution that the Node runs.", priority: 1),
-        TableColumn("Kernel-Version", "Version of the kernel, and its machines.", priority: 1),
+        TableColumn("Kernel-Version", "Kernel version and architecture.", priority: 1),
         TableColumn("Container-Runtime", "Container runtime and its version.", priority: 1),
     ]
 

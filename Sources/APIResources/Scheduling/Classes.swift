@@ -73,7 +73,7 @@ extension ResourceDefinition {
     static let runtimeClasses = ResourceDefinition(
         .runtimeClasses, schema: NodeV1.runtimeClass,
         columns: [
-            .name, TableColumn("Handler", "The runtime's configuration on the machine."), .age,
+            .name, TableColumn("Handler", "The runtime's configuration on the node."), .age,
         ],
         strategy: ResourceStrategy(
             allowsCreateOnUpdate: true, needsVersion: true,

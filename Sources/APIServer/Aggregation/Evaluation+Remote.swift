@@ -10,7 +10,7 @@ extension Evaluation {
     /// (`kube-aggregator/pkg/apiserver`, proxyHandler).
     mutating func pass(to remote: RemoteAPI) throws(StatusError) -> APIOutcome {
         guard user.fitsHeaders else {
-            throw StatusError(.badRequest, "the name of the user does not fit into a header")
+            throw StatusError(.badRequest, "the user name is not a valid header value")
         }
         guard remote.served.isAvailable, let address = address(of: remote.served) else {
             return .respond(

@@ -34,7 +34,7 @@ extension OpenAPIPaths.Parameter {
     static let name = Self("name", "string", "Name of the object.")
     static let namespace = Self("namespace", "string", "Namespace of the object.")
     static let path = Self("path", "string", "The path that is asked for behind the proxy.")
-    static let pretty = Self("pretty", "string", "True, to have the answer indented.")
+    static let pretty = Self("pretty", "string", "If true, the response is pretty-printed.")
 
     /// The parameters in the query of an operation.
     static func query(of action: String, subresource: String) -> [Self] {
@@ -67,7 +67,7 @@ extension OpenAPIPaths.Parameter {
         Self("continue", "string", "Asks for the rest of a list."),
         Self("fieldSelector", "string", selector(by: "fields")),
         Self("labelSelector", "string", selector(by: "labels")),
-        Self("limit", "integer", "The most objects that one answer may hold."),
+        Self("limit", "integer", "The maximum number of objects in one response."),
         Self("resourceVersion", "string", "The version to read at."),
         Self("resourceVersionMatch", "string", "How the version is meant."),
         Self("sendInitialEvents", "boolean", "Whether a watch begins with a list."),
@@ -110,9 +110,9 @@ extension OpenAPIPaths.Parameter {
     ]
 
     private static let log = [
-        Self("follow", "boolean", "Whether the answer goes on with the lines that come."),
+        Self("follow", "boolean", "Whether to keep streaming new log lines."),
         Self("insecureSkipTLSVerifyBackend", "boolean", "Has no effect."),
-        Self("limitBytes", "integer", "The most bytes that the answer may hold."),
+        Self("limitBytes", "integer", "The maximum number of bytes to return."),
         Self("previous", "boolean", "Whether the run before the last start is meant."),
         Self("sinceSeconds", "integer", "The age of the oldest line, in seconds."),
         Self("tailLines", "integer", "How many of the last lines to begin with."),

@@ -67,7 +67,7 @@ package struct APICore: Sendable {
     }
 
     private static let justStarted = StatusError(
-        .serviceUnavailable, "this machine has just started, please try again",
+        .serviceUnavailable, "this node has just started, please try again",
         retryAfterSeconds: 1)
 
     /// What must be done before the request is evaluated. Cheap: it looks at method, path and

@@ -80,7 +80,7 @@ struct DeleteOptions: Sendable, Equatable {
     /// Clients of Kubernetes send the kind `DeleteOptions` with any of several API versions.
     private static func check(_ body: JSON) throws(StatusError) {
         guard body.object != nil else {
-            throw StatusError(.badRequest, "the body of a deletion must be DeleteOptions")
+            throw StatusError(.badRequest, "the body of a delete request must be DeleteOptions")
         }
         if let kind = body["kind"]?.string, !kind.isEmpty, kind != "DeleteOptions" {
             throw StatusError(

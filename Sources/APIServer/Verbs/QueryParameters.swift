@@ -21,7 +21,7 @@ package struct QueryParameters: Sendable {
                     ? Self.decoded(halves[1], plusIsSpace: true) : ""
             else {
                 throw StatusError(
-                    .badRequest, "the query holds an invalid URL escape: \(Substring(part))")
+                    .badRequest, "the query contains an invalid URL escape: \(Substring(part))")
             }
             pairs.append((name, value))
         }

@@ -100,7 +100,7 @@ extension Evaluation {
         options.sinceSeconds = try query.integer("sinceSeconds")
         options.sinceTime = query.first("sinceTime").flatMap { $0.isEmpty ? nil : $0 }
         if let time = options.sinceTime, WallTime(rfc3339: time) == nil {
-            throw StatusError(.badRequest, "parsing time \(quotedText(time)): no RFC 3339 time")
+            throw StatusError(.badRequest, "parsing time \(quotedText(time)): not an RFC 3339 time")
         }
         let faults = Self.faults(of: options)
         guard faults.isEmpty else {

@@ -46,7 +46,7 @@ struct UsageKind: Sendable, Equatable {
 
 extension UsageKind {
     private static let columns: [TableColumn] = [
-        .name, TableColumn("cpu", format: "quantity", "Processor time in a second."),
+        .name, TableColumn("cpu", format: "quantity", "CPU time used per second."),
         TableColumn("memory", format: "quantity", "Memory in use."),
         TableColumn("Window", format: "duration", "How long it was measured."),
     ]
@@ -74,7 +74,9 @@ extension UsageKind {
         Field("window", .string, "How long it was measured.", required: true),
     ]
 
-    private static let nodeMetrics = ObjectSchema(metrics, "NodeMetrics", "What a machine uses.") {
+    private static let nodeMetrics = ObjectSchema(
+        metrics, "NodeMetrics", "Resource usage of a node."
+    ) {
         MetaV1.header
         measured
         Field("usage", .quantities, "What is used of each resource.", required: true)

@@ -71,7 +71,7 @@ extension ApiextensionsV1 {
         Field("format", .string, "The format of the values, as in OpenAPI.")
         Field("jsonPath", .string, "Where documents hold the value.", required: true)
         Field("name", .string, "The title of the column.", required: true)
-        Field("priority", .int32, "Columns above 0 are shown only when there is room.")
+        Field("priority", .int32, "Columns above 0 are shown only in wide output.")
         Field(
             "type", .string, "The type of the values, as in OpenAPI.", required: true,
             missing: "must be one of " + columnTypes.joined(separator: ","))

@@ -5,11 +5,11 @@ import JSON
 extension AdmissionregistrationV1 {
     package static let validatingAdmissionPolicy = ObjectSchema(
         .admissionregistration, "ValidatingAdmissionPolicy",
-        "Expressions that must be true of what is written. It judges nothing until it is bound."
+        "Expressions that must be true of what is written. It has no effect until it is bound."
     ) {
         MetaV1.header
         Field(
-            "spec", validatingAdmissionPolicySpec, "The expressions, and the writes they judge.",
+            "spec", validatingAdmissionPolicySpec, "The expressions, and the writes they validate.",
             default: [:])
         Field("status", validatingAdmissionPolicyStatus, "What was found about the expressions.")
     }
@@ -26,18 +26,20 @@ extension AdmissionregistrationV1 {
 
     private static let validatingAdmissionPolicySpec = ObjectSchema(
         .admissionregistration, "ValidatingAdmissionPolicySpec",
-        "Expressions, and the writes that they judge."
+        "Expressions, and the writes that they validate."
     ) {
         Field(
             "auditAnnotations", .atomicList(auditAnnotation),
-            "What is noted about judged writes in the audit log.")
+            "Audit annotations for validated writes.")
         Field(
             "failurePolicy", .choice(["Fail", "Ignore"]),
             "What becomes of a write when an expression has no value.", default: "Fail")
         Field(
             "matchConditions", .list(matchCondition, by: "name"),
-            "Expressions that must be true of a write, or it is not judged.")
-        Field("matchConstraints", matchResources, "The writes to judge.", required: true)
+            "Expressions that must be true of a write, or the policy skips it.")
+        Field(
+            "matchConstraints", matchResources, "The writes that the policy applies to.",
+            required: true)
         Field("paramKind", paramKind, "The kind of the objects that hold parameters.")
         Field("validations", .atomicList(validation), "What must be true of the writes.")
         Field(
@@ -142,7 +144,7 @@ extension AdmissionregistrationV1 {
         .admissionregistration, "ValidatingAdmissionPolicyBindingSpec",
         "Which policy holds where, and what follows."
     ) {
-        Field("matchResources", matchResources, "Chooses among the writes that the policy judges.")
+        Field("matchResources", matchResources, "Chooses among the writes that the policy matches.")
         Field("paramRef", paramRef, "The objects that hold the parameters.")
         Field("policyName", .string(.dnsSubdomain), "Name of the policy.", required: true)
         Field(

@@ -7,7 +7,7 @@ extension AdmissionregistrationV1 {
 
     package static let mutatingWebhookConfiguration = ObjectSchema(
         .admissionregistration, "MutatingWebhookConfiguration",
-        "Webhooks that may change what is written, and refuse it."
+        "Webhooks that may change what is written, and reject it."
     ) {
         MetaV1.header
         Field("webhooks", .list(mutatingWebhook, by: "name"), "The webhooks, in their order.")
@@ -15,7 +15,7 @@ extension AdmissionregistrationV1 {
 
     package static let validatingWebhookConfiguration = ObjectSchema(
         .admissionregistration, "ValidatingWebhookConfiguration",
-        "Webhooks that may refuse what is written."
+        "Webhooks that may reject what is written."
     ) {
         MetaV1.header
         Field("webhooks", .list(validatingWebhook, by: "name"), "The webhooks.")
@@ -32,7 +32,8 @@ extension AdmissionregistrationV1 {
     }
 
     private static let validatingWebhook = ObjectSchema(
-        .admissionregistration, "ValidatingWebhook", "Who judges writes, and which."
+        .admissionregistration, "ValidatingWebhook",
+        "A webhook, and the writes that it is called for."
     ) {
         webhookFields
     }

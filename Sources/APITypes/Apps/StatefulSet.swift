@@ -5,7 +5,7 @@ import JSON
 extension AppsV1 {
     package static let statefulSet = ObjectSchema(
         .apps, "StatefulSet",
-        "Keeps numbered Pods running, each with a name and volumes that stay."
+        "Keeps Pods running, each with a stable name and its own volumes."
     ) {
         MetaV1.header
         Field(

@@ -4,7 +4,7 @@ import JSON
 /// Namespaces, configuration, accounts and Events.
 extension CoreV1 {
     package static let namespace = ObjectSchema(
-        .core, "Namespace", "A room for names, which keeps groups of objects apart."
+        .core, "Namespace", "A scope for names, which keeps groups of objects apart."
     ) {
         MetaV1.header
         Field("spec", namespaceSpec, "What must happen before the namespace goes.", default: [:])

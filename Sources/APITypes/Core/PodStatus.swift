@@ -30,7 +30,7 @@ extension CoreV1 {
         Field(
             "nodeAllocatableResourceClaimStatuses", .atomicList(nodeAllocatableResourceClaimStatus),
             "Claims to resources of the machine itself.")
-        Field("nominatedNodeName", .string, "Node on which room is being made for the Pod.")
+        Field("nominatedNodeName", .string, "Node on which Pods are being preempted for this Pod.")
         Field("observedGeneration", .int64, "The generation that this status tells of.")
         Field(
             "phase", .choice(["Failed", "Pending", "Running", "Succeeded", "Unknown"]),
@@ -39,7 +39,7 @@ extension CoreV1 {
         Field("podIPs", .list(podIP, by: "ip"), "Addresses of the Pod, one a family.")
         Field(
             "qosClass", .choice(["BestEffort", "Burstable", "Guaranteed"]),
-            "How the Pod fares when the machine runs short.")
+            "The QoS class, which affects eviction under node pressure.")
         Field("reason", .string, "Why the Pod is in this state, in one word.")
         Field("resize", .string, "State of a change of resources, in older versions.")
         Field(

@@ -9,7 +9,7 @@ package enum AnswerTypes {
 
     package static let status = ObjectSchema(.meta, "Status", "How a request ended.") {
         typeFields
-        Field("code", .int32, "The code of the HTTP answer.")
+        Field("code", .int32, "The HTTP status code of the response.")
         Field("details", statusDetails, "Of which object it tells, and what was wrong.")
         Field("message", .string, "What happened, for people.")
         Field("metadata", MetaV1.listMeta, "How a list that has expired may be continued.")
@@ -68,7 +68,7 @@ package enum AnswerTypes {
         Field("buildDate", .string, "When it was built.", required: true)
         Field("goVersion", .string, "The version of the language.", required: true)
         Field("compiler", .string, "What built it.", required: true)
-        Field("platform", .string, "System and processor.", required: true)
+        Field("platform", .string, "Operating system and CPU architecture.", required: true)
         Field("emulationMajor", .string, "First number of the version that it acts as.")
         Field("emulationMinor", .string, "Second number of the version that it acts as.")
         Field("minCompatibilityMajor", .string, "First number of the oldest that it works with.")

@@ -104,7 +104,7 @@ package enum CgroupFolders {
     private static func parts(of group: String) throws -> [String] {
         let parts = group.split(separator: "/").map(String.init)
         guard !parts.isEmpty, !parts.contains("..") else {
-            throw SystemError("use the control group \(group)", errno: EINVAL)
+            throw SystemError("use cgroup \(group)", errno: EINVAL)
         }
         return parts
     }

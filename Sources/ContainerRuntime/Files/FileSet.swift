@@ -51,7 +51,9 @@ struct FileSet {
 
     private func makeVersion() throws -> String {
         var template = Array("\(path)/..XXXXXX".utf8CString)
-        guard let made = mkdtemp(&template) else { throw SystemError("make a folder in \(path)") }
+        guard let made = mkdtemp(&template) else {
+            throw SystemError("create a directory in \(path)")
+        }
         let version = String(cString: made)
         do {
             try fill(version)

@@ -60,14 +60,14 @@ enum PodFiles {
         if mkdir(path, mode) == 0 { return try setMode(path, mode) }
         if errno == EEXIST {
             guard try status(path).isDirectory else {
-                throw SystemError("make folder \(path)", errno: ENOTDIR)
+                throw SystemError("create directory \(path)", errno: ENOTDIR)
             }
             return
         }
-        guard errno == ENOENT, path.count > 1 else { throw SystemError("make folder \(path)") }
+        guard errno == ENOENT, path.count > 1 else { throw SystemError("create directory \(path)") }
         try makeDirectories(parent(of: path), mode: 0o755)
         guard mkdir(path, mode) == 0 || errno == EEXIST else {
-            throw SystemError("make folder \(path)")
+            throw SystemError("create directory \(path)")
         }
         try setMode(path, mode)
     }
@@ -79,7 +79,7 @@ enum PodFiles {
         try makeDirectories(fresh, mode: 0o777)
         try setOwner(fresh, group: group)
         try setMode(fresh, group == nil ? 0o777 : 0o2777)
-        guard rename(fresh, path) == 0 else { throw SystemError("make folder \(path)") }
+        guard rename(fresh, path) == 0 else { throw SystemError("create directory \(path)") }
     }
 
     /// Mounts a file system in memory, with the first options that the kernel takes. As everywhere
@@ -127,7 +127,7 @@ enum PodFiles {
 
     private static func touch(_ path: String, mode: mode_t) throws {
         let file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, mode)
-        guard file >= 0 else { throw SystemError("make \(path)") }
+        guard file >= 0 else { throw SystemError("create \(path)") }
         defer { close(file) }
         guard fchmod(file, mode) == 0 else { throw SystemError("set the mode of \(path)") }
     }
@@ -173,7 +173,7 @@ enum PodFiles {
 
     static func status(_ path: String) throws -> FileStatus {
         var found = stat()
-        guard stat(path, &found) == 0 else { throw SystemError("look at \(path)") }
+        guard stat(path, &found) == 0 else { throw SystemError("stat \(path)") }
         return FileStatus(mode: found.st_mode, device: found.st_dev)
     }
 }

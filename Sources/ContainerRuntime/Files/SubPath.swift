@@ -24,7 +24,7 @@ struct SubPath {
         let found = try walk.open(path)
         defer { close(found) }
         var status = stat()
-        guard fstat(found, &status) == 0 else { throw SystemError("look at \(path)") }
+        guard fstat(found, &status) == 0 else { throw SystemError("stat \(path)") }
         // What an earlier attempt of the container had bound, and what it may have been bound to.
         while umount2(target, Int32(MNT_DETACH)) == 0 {}
         try FileTree.remove(target)
@@ -35,7 +35,7 @@ struct SubPath {
             try PodFiles.write([], to: target, mode: 0o640)
         }
         guard mount("/proc/self/fd/\(found)", target, "", UInt(MS_BIND | MS_REC), nil) == 0 else {
-            throw SystemError("bind \(path) of \(volume)")
+            throw SystemError("bind mount \(path) of \(volume)")
         }
     }
 
@@ -84,7 +84,7 @@ struct SubPath {
             var status = stat()
             guard fstat(next, &status) == 0 else {
                 close(next)
-                throw SystemError("look at \(path)")
+                throw SystemError("stat \(path)")
             }
             switch status.st_mode & S_IFMT {
             case S_IFDIR: folders.append(next)
@@ -110,9 +110,9 @@ struct SubPath {
         if found >= 0 { return found }
         guard errno == ENOENT, makesMissing else { throw SystemError("open \(name) in \(volume)") }
         var above = stat()
-        guard fstat(folder, &above) == 0 else { throw SystemError("look at \(volume)") }
+        guard fstat(folder, &above) == 0 else { throw SystemError("stat \(volume)") }
         guard mkdirat(folder, String(name), above.st_mode & 0o7777) == 0 || errno == EEXIST else {
-            throw SystemError("make \(name) in \(volume)")
+            throw SystemError("create \(name) in \(volume)")
         }
         let made = openat(folder, String(name), flags)
         guard made >= 0 else { throw SystemError("open \(name) in \(volume)") }
@@ -144,7 +144,7 @@ struct SubPath {
     }
 
     private func escape(_ path: String) -> SystemError {
-        SystemError("\(path) leads out of volume \(volume)", errno: EINVAL)
+        SystemError("\(path) is outside of volume \(volume)", errno: EINVAL)
     }
 
     private func closeAll() {

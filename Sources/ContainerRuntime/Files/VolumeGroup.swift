@@ -12,7 +12,7 @@ struct VolumeGroup {
         // A link may name the volume.
         let path = volume + "/."
         var found = stat()
-        guard stat(path, &found) == 0 else { throw SystemError("look at \(path)") }
+        guard stat(path, &found) == 0 else { throw SystemError("stat \(path)") }
         let wanted = mode(of: found)
         if onlyOnMismatch, Int64(found.st_gid) == group, found.st_mode & 0o7777 == wanted { return }
         // Last of all the folder itself, so that an interrupted walk is seen as a mismatch.
@@ -24,7 +24,7 @@ struct VolumeGroup {
         for name in try FileTree.entries(of: folder) {
             let path = "\(folder)/\(name)"
             var found = stat()
-            guard lstat(path, &found) == 0 else { throw SystemError("look at \(path)") }
+            guard lstat(path, &found) == 0 else { throw SystemError("stat \(path)") }
             if found.st_mode & S_IFMT == S_IFDIR { try takeEntries(of: path) }
             try take(path, found)
         }

@@ -42,7 +42,9 @@ package struct PodGuard {
             try start()
         } catch {
             logger.error(
-                "nobody would end the Pods of StatefulSets if this daemon died",
+                """
+                fencing guard not started: StatefulSet Pods will keep running if the daemon crashes
+                """,
                 metadata: ["error": "\(error)"])
         }
     }
@@ -81,8 +83,8 @@ package struct PodGuard {
         var process: pid_t = 0
         let code = posix_spawn(
             &process, "/proc/self/exe", &files, &attributes, arguments, environment)
-        guard code == 0 else { throw .system("start the guard of Pods", code) }
-        logger.debug("started the guard of Pods", metadata: ["pid": "\(process)"])
+        guard code == 0 else { throw .system("start the fencing guard", code) }
+        logger.debug("started the fencing guard", metadata: ["pid": "\(process)"])
         let child = process
         Thread.detachNewThread { waitpid(child, nil, 0) }
     }

@@ -21,7 +21,7 @@ package final class LogFile: Sendable {
         var found = stat()
         guard fstat(descriptor, &found) == 0 else {
             close(descriptor)
-            throw SystemError("look at \(path)")
+            throw SystemError("stat \(path)")
         }
         self.path = path
         self.descriptor = descriptor
@@ -51,7 +51,7 @@ package final class LogFile: Sendable {
     /// Where the last `lines` lines start. A last line without its end counts as one.
     func start(ofLast lines: Int) throws -> Int {
         var found = stat()
-        guard fstat(descriptor, &found) == 0 else { throw SystemError("look at \(path)") }
+        guard fstat(descriptor, &found) == 0 else { throw SystemError("stat \(path)") }
         let size = Int(found.st_size)
         guard lines > 0, size > 0 else { return size }
         var missing = lines

@@ -22,7 +22,9 @@ package struct LogLinks {
         try PodFiles.makeDirectories(folder, mode: 0o755)
         let name = "\(sandbox.podName)_\(sandbox.podNamespace)_\(container)-\(id)"
         let link = "\(folder)/\(name.prefix(Self.nameBytesMax - 4)).log"
-        guard symlink(log, link) == 0 || errno == EEXIST else { throw SystemError("make \(link)") }
+        guard symlink(log, link) == 0 || errno == EEXIST else {
+            throw SystemError("create \(link)")
+        }
     }
 
     /// Removes those that lead to a log, or to any in a folder.

@@ -30,7 +30,8 @@ extension RuntimeClient {
 
     func startContainer(_ id: String, before end: Instant, _ options: CallOptions) async throws {
         guard Instant.now < end else {
-            throw Kubelet.RuntimeError(.deadline, "it is too late to start this container")
+            throw Kubelet.RuntimeError(
+                .deadline, "the deadline for starting this container has passed")
         }
         _ = try await runtime.startContainer(.with { $0.containerID = id }, options: options)
     }

@@ -203,7 +203,7 @@ package struct RemoteCommandOutput {
             case .rstStream(let stream, let status):
                 if input.channel(of: stream) == .error { return nil }
                 guard status == 1 else { continue }
-                throw StreamingError(description: "the streaming server broke the protocol")
+                throw StreamingError(description: "protocol error from the streaming server")
             case .synStream, .synReply, .goAway, .other:
                 continue
             }

@@ -54,7 +54,8 @@ struct StreamingConnection {
             -> Result
     ) async throws -> Result {
         guard let url = StreamingURL(text) else {
-            throw StreamingError(description: "the runtime's streaming URL is \(text)")
+            throw StreamingError(
+                description: "invalid streaming URL from the container runtime: \(text)")
         }
         let channel: Channel = try await ClientBootstrap(group: NIOSingletons.posixEventLoopGroup)
             .connectTimeout(connectTimeout)
@@ -94,7 +95,8 @@ struct StreamingConnection {
         let status = String(decoding: head.prefix { $0 != 13 }, as: UTF8.self)
         guard status.hasPrefix("HTTP/1.1 101") else {
             let rest = String(decoding: try await reader.rest(max: 1024), as: UTF8.self)
-            throw StreamingError(description: "the streaming server answered \(status): \(rest)")
+            throw StreamingError(
+                description: "the streaming server responded with \(status): \(rest)")
         }
     }
 }

@@ -8,7 +8,7 @@ extension ClaimController {
         in state: ClusterState
     ) -> Reconciliation {
         guard let node = chosen ?? home(of: claim, storage, in: state) else {
-            return .refused("there is no machine to make the volume on")
+            return .refused("no node is available to provision the volume on")
         }
         var result = Reconciliation()
         guard claim.volumeMode == "Filesystem" else {

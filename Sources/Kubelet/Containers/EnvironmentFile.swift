@@ -62,7 +62,7 @@ enum EnvironmentFile {
         }
         let tail = text[(value.endIndex + 1)...].drop(while: isBlank)
         guard tail.isEmpty || tail.first == newline || tail.first == UInt8(ascii: "#") else {
-            throw Malformed(line: line, reason: "text behind the closing quote")
+            throw Malformed(line: line, reason: "unexpected text after the closing quote")
         }
         return Entry(name: name, value: value, rest: following(tail))
     }

@@ -78,7 +78,8 @@ extension PodLifecycle {
             }
         case (.mounting, .success): volumes.images[name]?.isMounted = true
         case (_, .failure(let error)): noteFailedImage(name, error.message, &turn)
-        case (.inspecting, .success): noteFailedImage(name, "the runtime told no image", &turn)
+        case (.inspecting, .success):
+            noteFailedImage(name, "the container runtime returned no image", &turn)
         }
     }
 

@@ -132,7 +132,8 @@ extension PodLifecycle {
         case .failure(let error):
             noteFailedPull(index, name, error.message, &turn)
         case .success:
-            noteFailedPull(index, name, "the runtime pulled no image", &turn)
+            noteFailedPull(
+                index, name, "the container runtime returned no image after the pull", &turn)
         }
     }
 

@@ -119,7 +119,7 @@ extension PodLifecycle {
             sandbox.nextAttempt = max(sandbox.nextAttempt, state.attempt) &+ 1
             sandbox.retry.noteSuccess()
         case .success:
-            noteFailedSandbox("the runtime answered something else", &turn)
+            noteFailedSandbox("unexpected response from the container runtime", &turn)
         case .failure(let error):
             if isAmbiguous(error) { mustSeeList = true }
             noteFailedSandbox(error.message, &turn)
@@ -209,7 +209,7 @@ extension PodLifecycle {
             start(index, &turn)
             removeOldest(before: container, &turn)
         case .success:
-            noteFailedCreate(index, "the runtime answered something else", &turn)
+            noteFailedCreate(index, "unexpected response from the container runtime", &turn)
         case .failure(let error):
             if isAmbiguous(error) || error.code == .notFound { mustSeeList = true }
             containers[index].image = .unknown

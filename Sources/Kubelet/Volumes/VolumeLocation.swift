@@ -69,7 +69,7 @@ struct ClaimedVolume {
         }
         let reference = found["spec"]?["claimRef"]?["uid"]
         guard reference != nil, reference == claim["metadata"]?["uid"] else {
-            throw refusal("PV \(volumeName) is bound to another claim")
+            throw refusal("PV \(volumeName) is bound to another PVC")
         }
         let result = ClaimedVolume(
             name: volumeName, spec: found["spec"] ?? [:],

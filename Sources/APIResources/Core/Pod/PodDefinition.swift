@@ -5,7 +5,7 @@ import Objects
 
 extension CoreV1 {
     static let pod = ObjectSchema(
-        .core, "Pod", "A group of containers that run together on one machine."
+        .core, "Pod", "A group of containers that run together on one node."
     ) {
         MetaV1.header
         Field("spec", podSpec, "What the Pod runs, and where and how.", default: [:])

@@ -15,7 +15,7 @@ enum PodTable {
         TableColumn("IP", "Address of the Pod.", priority: 1),
         TableColumn("Node", "Node that runs the Pod.", priority: 1),
         TableColumn(
-            "Nominated Node", "Node on which room is being made for the Pod.", priority: 1),
+            "Nominated Node", "Node on which Pods are being preempted for this Pod.", priority: 1),
         TableColumn(
             "Readiness Gates", "Readiness gates that are passed, of all there are.", priority: 1),
     ]

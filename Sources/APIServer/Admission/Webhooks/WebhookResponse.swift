@@ -78,7 +78,7 @@ struct WebhookResponse {
             let text = json.text("patch")
             guard !text.isEmpty else { return nil }
             guard let bytes = Base.Base64.decode(text), let json = try? JSON(parsing: bytes) else {
-                throw .internalFault("the patch is no JSON")
+                throw .internalFault("the patch is not valid JSON")
             }
             do throws(PatchError) {
                 let patch = try JSONPatch(json)
