@@ -1,58 +1,57 @@
-# Every field of a machine's configuration. Only name and address must be given. The others are shown
-# with their defaults, or with an example where the comment names another default. An unknown or
-# ill-typed field is refused with its line.
+# Every field of a node's configuration. Only name and address are required. The others are shown
+# with their defaults, or with an example where the comment names another default. Unknown fields
+# and invalid values are rejected with their line number.
 
-# The machine's name in the mesh and the name of its Node; a DNS name.
+# The node's name; a lower-case DNS name.
 name: machine-1
-# The IPv4 address by which other machines and clients reach this one.
+# The IPv4 address at which other nodes and clients reach this node.
 address: 192.0.2.11
-# Keys, the replicated log, snapshots and the administration socket. Keep it on a local disk.
+# Keys, the WAL, snapshots and the administration socket. Keep it on a local disk.
 dataDirectory: /var/lib/podmesh
 # error, warning, info or debug.
 logLevel: info
 # The daemon's nice value, so that it gets CPU on a busy node; 0 leaves it as it was started.
 niceness: -10
-# fast, or patient for slow boards and Wi-Fi. patient changes these defaults: probe interval 1000, probe
-# timeout 500, suspicion 5000, heartbeat 250, election timeout 2500, lease 20000, margin 3000.
-# Equal on all machines.
+# fast, or patient for slow boards and Wi-Fi. patient changes these defaults: probe interval 1000,
+# probe timeout 500, suspicion 5000, heartbeat 250, election timeout 2500, lease 20000, margin 3000.
+# Equal on all nodes.
 failureDetection: fast
 
 api:
     # HTTPS port of the Kubernetes API.
     port: 6443
-    # An address that moves to another machine when its holder fails, so that clients need to know only
-    # one. Equal on all machines and free in their network segment; none by default.
+    # A virtual IP that moves to another node when its holder fails, so that clients need only one
+    # address. Equal on all nodes and unused in their network segment; none by default.
     # virtualAddress: 192.0.2.10
 
 mesh:
     # UDP port of the gossip protocol.
     port: 7946
-    # How often another machine is probed, and how long a probe waits before it takes a detour.
+    # Time between probes, and the wait before probing indirectly through peers.
     probeIntervalMilliseconds: 200
     probeTimeoutMilliseconds: 100
-    # How long a node that missed a probe is suspected before it is declared failed. False verdicts
-    # stretch it up to eight times, for some minutes.
+    # How long a node that missed a probe is suspected before it is declared failed. False alarms
+    # lengthen it up to eight times, for some minutes.
     suspicionMilliseconds: 600
 
 raft:
-    # TCP port between machines: the replicated log, and logs and sessions of Pods.
+    # TCP port between nodes: Raft, and Pod logs and exec sessions.
     port: 7947
-    # How many machines vote (an odd number, 1 to 7); the others follow the log.
+    # Number of voters (1, 3, 5 or 7); the other nodes are learners.
     voters: 3
     heartbeatIntervalMilliseconds: 100
     electionTimeoutMilliseconds: 500
-    # How a leader knows that what it answers is current: readIndex asks a majority for each batch of
-    # reads; lease trusts the voters' clocks for a while (docs/decisions/0021).
+    # How reads stay linearizable: readIndex asks a quorum for each batch of reads; lease relies on
+    # the voters' clocks instead (docs/decisions/0021-lease-reads.md).
     reads: readIndex
-    # For leases, these and those of fencing: how much faster one machine's clock may run than another's,
-    # in percent.
+    # The clock rate difference between nodes that read and fencing leases allow for.
     clockDriftMaxPercent: 10
 
 dns:
-    # UDP and TCP port of the DNS responder.
+    # UDP and TCP port of the DNS server.
     port: 53
     clusterDomain: cluster.local
-    # IPv4 addresses of the servers that answer everything else; none: those of /etc/resolv.conf.
+    # IPv4 addresses of the resolvers for other names; if empty, those in /etc/resolv.conf.
     upstream: []
 
 containerRuntime:
@@ -60,73 +59,73 @@ containerRuntime:
     endpoint: /run/containerd/containerd.sock
 
 network:
-    # Each machine takes a block of 256 Pod addresses out of this range.
+    # Pod addresses; each node gets a /24 from this range.
     podCIDR: 10.244.0.0/16
-    # The addresses of Services.
+    # ClusterIP addresses of Services.
     serviceCIDR: 10.96.0.0/16
-    # The bridge that joins the Pods of a machine.
+    # The bridge that connects a node's Pods.
     bridge: podmesh0
-    # Where the container runtime reads its network configuration.
+    # Where podmesh writes its CNI configuration for the container runtime.
     cniConfigurationDirectory: /etc/cni/net.d
-    # Of Pods' interfaces; no more than that of the machines' network.
+    # MTU of Pod interfaces; at most that of the nodes' network.
     mtu: 1500
-    # Packets for Pods of machines in another segment go through a tunnel (VXLAN, UDP port 4789). This
-    # takes all there, as clouds need that drop packets with addresses of Pods. Equal on all machines.
+    # Pod traffic between subnets uses VXLAN (UDP port 4789). true uses it within a subnet too, for
+    # clouds that drop packets with Pod addresses. Equal on all nodes.
     alwaysTunnel: false
 
 kubelet:
-    # A folder for each Pod: volumes and generated files.
+    # Holds a directory for each Pod's volumes and generated files.
     podDirectory: /var/lib/podmesh/pods
-    # A folder for each Pod: what its containers wrote.
+    # Holds a directory for each Pod's container logs.
     logDirectory: /var/log/pods
     maxPods: 110
-    # Take images that are on the machine as they are, also with imagePullPolicy Always, and
-    # pull only those that are not. For machines that have no registry.
+    # Use local images even with imagePullPolicy Always, and pull only missing ones. For nodes
+    # without a registry.
     acceptPresentImages: false
-    # Images pulled at once; 1 pulls one after the other.
+    # Concurrent image pulls; 1 pulls serially.
     parallelPulls: 4
-    # A container's log is set aside at this size; the oldest beyond so many files go.
+    # Container log rotation: the size at which a log is rotated, and how many files are kept.
     logMegabytes: 10
     logFiles: 5
-    # How long Pods may take to end when the machine is switched off in order, and what of that is
-    # kept for the critical ones, which end last.
+    # Time for Pods to terminate at node shutdown, and the part of it that is reserved for critical
+    # Pods, which terminate last.
     shutdownGracePeriodSeconds: 30
     shutdownGracePeriodCriticalPodsSeconds: 10
-    # Processes and threads of one Pod; 0 is without limit.
+    # PID limit for each Pod (processes and threads); 0 is unlimited.
     podProcesses: 0
-    # Pods with hostUsers: false get users and groups of their own: so many each, out of the
-    # machine's numbers from the first on. No user of the machine or of /etc/subuid should have those.
+    # Host user and group IDs for Pods with hostUsers: false: the first ID, and how many each Pod
+    # gets. They must not overlap the host's users or /etc/subuid.
     firstPodUser: 65536
     usersPerPod: 65536
-    # Kernel settings beyond the safe ones that Pods may change; a last * stands for all that begin so.
+    # Unsafe sysctls that Pods may set: names, or prefixes ending in *.
     allowedUnsafeSysctls: []
-    # Manifests of static Pods: a folder that is looked at every second (manifests in the data
-    # folder unless it is given), and a URL that is read again after the period (none unless it is given).
+    # Static Pod manifests: a directory that is checked every second (default: manifests in
+    # dataDirectory), and a URL that is polled at the given period (default: none).
     staticPodDirectory: /etc/podmesh/manifests
     staticPodURL: https://192.0.2.1/static-pods.yaml
     staticPodPeriodSeconds: 20
 
 control:
-    # How long Pods without a toleration of their own stay bound to a machine that failed. By default
-    # 300 s, and replicas are replaced at once. When it is set, nothing is replaced before its eviction.
+    # How long Pods without their own toleration stay bound to a failed node. By default 300 s, and
+    # replicas are replaced at once. If it is set, no Pod is replaced before its eviction.
     # defaultTolerationSeconds: 60
-    # Of the Pods that have ended, the oldest beyond this number are deleted; 0 keeps all. It is
-    # Kubernetes' terminated-pod-gc-threshold.
+    # Finished Pods to keep before the oldest are deleted; 0 keeps all. The same as Kubernetes'
+    # terminated-pod-gc-threshold.
     terminatedPods: 12500
 
-# Equal on all machines. A machine without contact to the cluster runs movable StatefulSet Pods for so long,
-# and may take so long to end them; then the leader lets others run in their place. The lease is at
-# least eight election timeouts, and longer by default where those are long.
+# Equal on all nodes. A node that loses contact with the cluster keeps its movable StatefulSet Pods
+# until the lease expires, and has the margin to kill them; then the leader replaces them. The lease
+# is at least eight election timeouts, and its default grows with them.
 fencing:
     leaseMilliseconds: 5000
     marginMilliseconds: 1000
 
 audit:
-    # A policy of kind audit.k8s.io/v1 Policy that says what of requests is logged; none: no log.
+    # An audit.k8s.io/v1 Policy. By default there is none, and auditing is off.
     policyFile: /etc/podmesh/audit-policy.yaml
-    # Where events go, one a line; - is standard output.
+    # Where events are written, one per line; - is standard output.
     logPath: /var/log/podmesh-audit.log
-    # A larger file is set aside; so many of those are kept, for so long (0: all, for ever).
+    # Rotation size, and how many rotated files are kept for how long (0 is unlimited).
     maxSizeMegabytes: 100
     maxBackups: 10
     maxAgeDays: 0

@@ -1,15 +1,15 @@
-# Machine 4 of a cluster in one network segment; docker-compose-free-scripts/up starts it. On a
-# real machine this file is /etc/podmesh/config.yaml, with the machine's own name and address.
-# every-field.yaml tells what else can be set.
+# Node 4 of a cluster in one network segment; docker-compose-free-scripts/up starts it. On a
+# real node this file is /etc/podmesh/config.yaml, with that node's name and address.
+# every-field.yaml shows all fields.
 name: machine-4
 address: 172.30.77.14
 
 api:
-    # Moves when its holder fails, so one kubeconfig serves whatever machine dies.
+    # A virtual IP that fails over, so one kubeconfig keeps working when a node fails.
     virtualAddress: 172.30.77.10
 
 kubelet:
-    # These machines have no registry; their images are imported (docker-compose-free-scripts/setup).
+    # These nodes have no registry; docker-compose-free-scripts/setup builds their images.
     acceptPresentImages: true
-    # Pods end before their machine is switched off in order; those here may be killed soon.
+    # Time for Pods to terminate at node shutdown; short, because these are only demo Pods.
     shutdownGracePeriodSeconds: 5
