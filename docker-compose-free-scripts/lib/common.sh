@@ -23,7 +23,7 @@ help_if_asked() {
     exit 0
 }
 
-needs_root() { [ "$(id -u)" = 0 ] || fail "needs root: machines are namespaces"; }
+needs_root() { [ "$(id -u)" = 0 ] || fail "needs root: nodes run in Linux namespaces"; }
 
 # remove_tree PATH…: rm -rf, but fails when something is mounted there. rm's --one-file-system
 # would still enter a bind mount of the same file system.
@@ -39,7 +39,7 @@ remove_tree() {
 
 # The address that the configuration of a machine gives it.
 address_of() {
-    [ -r "$configs/$1.yaml" ] || fail "no such machine: $1 ($configs/$1.yaml is missing)"
+    [ -r "$configs/$1.yaml" ] || fail "no such node: $1 ($configs/$1.yaml is missing)"
     sed -n 's/^address: *//p' "$configs/$1.yaml"
 }
 
@@ -52,8 +52,8 @@ machines() {
 }
 
 needs_machine() {
-    [ -n "${1:-}" ] || fail "which machine? ${0##*/} --help"
-    [ -d "$state/machines/$1" ] || fail "no such machine: $1 (there are: $(machines | xargs))"
+    [ -n "${1:-}" ] || fail "missing node name; see ${0##*/} --help"
+    [ -d "$state/machines/$1" ] || fail "no such node: $1 (nodes: $(machines | xargs))"
 }
 
 # The first process of a machine as the host numbers it, if it runs.
