@@ -18,7 +18,7 @@ extension DaemonCore {
     mutating func onExtensionAnswered(
         _ ticket: Ticket, _ name: String, _ answer: ExtensionAnswer, at now: Instant
     ) {
-        guard isControlling else { return }
+        guard leadership.isControlling else { return }
         switch answer {
         case .served(let discovery):
             // Before the controller writes that the server is there, so that nobody finds it empty.

@@ -30,9 +30,8 @@ extension DaemonCore {
         // They may have been told something newer when they began.
         guard revision > control.state.record(key)?.resourceVersion ?? 0 else { return [] }
         let name = ResourceName(definedBy: key.name)
-        let former = customResources[name]
         let newest = document.flatMap(CustomResource.init(definition:))?.stored
-        customResources[name] = newest
+        let former = leadership.define(name, as: newest)
         if let former, newest == nil { return control.state.keys(former).map { ($0, nil) } }
         guard let newest, former == nil else { return [] }
         let range = KeyRange.resource(group: name.group, resource: name.plural)

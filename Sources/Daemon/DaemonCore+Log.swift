@@ -139,7 +139,7 @@ extension DaemonCore {
             guard let key = objectKey(change.key), isRead(key, change.document) else { continue }
             let object = change.document.flatMap { Self.stored($0, value) }
             objects.append((key, object))
-            guard isControlling else { continue }
+            guard leadership.isControlling else { continue }
             if key.resource == .apiServices, object == nil { forgetDiscovery(of: key.name) }
             if key.resource == .customResourceDefinitions {
                 objects += follow(
@@ -150,8 +150,8 @@ extension DaemonCore {
             }
         }
         // While the publisher does not know all, its rows may lack what others say.
-        if controlLoad == nil { publish(rows, at: now) }
-        if isControlling { stepControl(.changed(objects), at: now) }
+        if !leadership.isLoading { publish(rows, at: now) }
+        if leadership.isControlling { stepControl(.changed(objects), at: now) }
         let values = objects.map { ($0.0, $0.1?.json) }
         tellKubelet(values, at: now)
         updateRoutes(values, into: &out)
@@ -162,7 +162,7 @@ extension DaemonCore {
     /// kubelet cares for little of what other machines do, and to parse all of that would cost a
     /// machine that does not lead more than to apply it.
     private func isRead(_ key: ObjectKey, _ document: Document?) -> Bool {
-        guard !isControlling, let document, !isReadByPolicies(key) else { return true }
+        guard !leadership.isControlling, let document, !isReadByPolicies(key) else { return true }
         return switch key.resource {
         case .nodes, .services, .persistentVolumes: true
         case .pods: ownMention.isFound(in: document.bytes)
@@ -192,7 +192,7 @@ extension DaemonCore {
     /// The API's name of a Store key; nil for documents of podmesh's own.
     func objectKey(_ key: Key) -> ObjectKey? {
         let name = ResourceName(group: key.group, plural: key.resource)
-        guard let resource = resources[name] ?? customResources[name] else { return nil }
+        guard let resource = resources[name] ?? leadership.customResource(name) else { return nil }
         return ObjectKey(resource, namespace: key.namespace, name: key.name)
     }
 
@@ -242,7 +242,7 @@ extension DaemonCore {
     /// A row that others still held may reach the leader only after it compared its own table with
     /// the Store. What the Store says otherwise is said again.
     mutating func contradict(_ row: AssignmentEntry, at now: Instant) {
-        guard isControlling, controlLoad == nil else { return }
+        guard leadership.isControlling, !leadership.isLoading else { return }
         let wanted = publisher.entry(of: row.key, revision: store.revision.number)
         guard wanted.value != row.value, wanted.revision > row.revision else { return }
         stepGossip(.publish(wanted), at: now)

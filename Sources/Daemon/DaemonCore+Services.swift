@@ -45,7 +45,7 @@ extension DaemonCore {
     /// Adds the rows that the Store has and the table lacks: those who know them may be away, and
     /// after a restart of all machines there may be more than rumors carry in time.
     private mutating func publishMissingAssignments(at now: Instant) {
-        guard !isControlling else { return }
+        guard !leadership.isControlling else { return }
         let revision = store.revision.number
         var publisher = AssignmentPublisher()
         for (group, plural) in [

@@ -33,15 +33,7 @@ package struct DaemonCore: Sendable {
 
     /// The types that the API serves in every cluster, by group and plural name.
     let resources: [ResourceName: Resource]
-    /// Those that CustomResourceDefinitions add, while the controllers run: nobody else on this
-    /// machine reads their objects.
-    var customResources: [ResourceName: Resource] = [:]
-    /// The index from which this machine leads; nil while another one does.
-    var leadsFrom: UInt64?
-    /// The controllers run on this machine.
-    var isControlling = false
-    /// How far the controllers have been told what the Store holds; nil when they know all.
-    var controlLoad: ControlLoad?
+    var leadership: Leadership = Leadership()
     var liveness: NodeLiveness
     var virtualAddress = VirtualAddress()
     /// Something changed that the virtual address depends on.
@@ -252,8 +244,8 @@ package struct DaemonCore: Sendable {
         consider(virtualAddress.deadline)
         consider(upkeep.deadline)
         if !areServicesKnown { consider(servicesKnownFrom) }
-        if isControlling { consider(control.deadline) }
-        if controlLoad != nil || policyState.load != nil { consider(.zero) }
+        if leadership.isControlling { consider(control.deadline) }
+        if leadership.isLoading || policyState.load != nil { consider(.zero) }
         return earliest
     }
 
@@ -335,7 +327,7 @@ package struct DaemonCore: Sendable {
     /// A machine that leads and alone votes acknowledges every write itself, after it applied it.
     private mutating func renewView() {
         let standing: RequestView.Standing =
-            !isControlling ? .following : raft.isOnlyVoter ? .current : .leading
+            !leadership.isControlling ? .following : raft.isOnlyVoter ? .current : .leading
         guard store.revisionNumber() != view.revision || standing != view.standing
             || api.hasBeenCurrent != view.hasBeenCurrent
         else { return }
@@ -355,7 +347,7 @@ package struct DaemonCore: Sendable {
     private mutating func onWake(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         if let deadline = raft.deadline, deadline <= now { stepRaft(.wake, at: now) }
         if let deadline = gossip.deadline, deadline <= now { stepGossip(.wake, at: now) }
-        if isControlling, let deadline = control.deadline, deadline <= now {
+        if leadership.isControlling, let deadline = control.deadline, deadline <= now {
             stepControl(.wake, at: now)
         }
         loadControl(at: now)

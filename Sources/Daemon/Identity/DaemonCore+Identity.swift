@@ -120,7 +120,9 @@ extension DaemonCore {
             }
             upkeep.lookAgain(at: upkeep.renewingUntil)
         }
-        if isControlling, !upkeep.isAdvancing, identities.mayAdvance(at: wallTime, identityView) {
+        if leadership.isControlling, !upkeep.isAdvancing,
+            identities.mayAdvance(at: wallTime, identityView)
+        {
             upkeep.isAdvancing = true
             accept(.identity(nil, .advance), at: now, into: &out)
         }
