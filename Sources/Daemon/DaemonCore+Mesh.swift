@@ -2,7 +2,6 @@ import Base
 import Gossip
 import Kubelet
 import Raft
-import Services
 
 extension DaemonCore {
     mutating func perform(
@@ -17,16 +16,13 @@ extension DaemonCore {
         case .memberForgotten(let name):
             raftAddresses[name] = nil
             liveness.forget(name)
-            _ = proxy.setSilent(false, node: name)
+            services.forget(name)
             out.append(.memberForgotten(name))
         case .nameConflict(let record): out.append(.nameConflict(record))
         case .memberChanged(let member, let previous):
             onMemberChanged(member, previous: previous, at: now, into: &out)
         case .assignmentChanged(let entry):
-            zone.update(entry)
-            isZoneStale = true
-            if proxy.update(entry) { isProxyStale = true }
-            if entry.service != nil { noteService(at: now) }
+            services.update(entry, pause: configuration.limits.servicesPause, at: now)
             contradict(entry, at: now)
         case .publishRefused(let key, let verdict):
             if verdict != .known { out.append(.mark("assignment of \(key) refused: \(verdict)")) }
@@ -54,7 +50,7 @@ extension DaemonCore {
         guard member.status != previous else { return }
         membership.lookAgain(at: now)
         let isSilent = member.status == .suspect || member.status == .failed
-        if proxy.setSilent(isSilent, node: member.name) { isProxyStale = true }
+        services.setSilent(isSilent, node: member.name)
         if previous == .failed, gossip.suspicionFactor(of: member.name, at: now) > 1,
             raft.membership.isVoter(member.name)
         {

@@ -2,44 +2,14 @@ import Base
 import Gossip
 import JSON
 import Objects
-import Services
 import Store
 
 extension DaemonCore {
-    /// Tells the shell what changed for DNS and the proxy in this step, once.
-    mutating func publishServices(into out: inout Outbox<DaemonEffect>) {
-        if isZoneStale {
-            isZoneStale = false
-            out.append(.zoneChanged)
-        }
-        if isProxyStale {
-            isProxyStale = false
-            var rules = proxy.rules
-            rules.isProvisional = !areServicesKnown
-            if rules != proxyRules {
-                proxyRules = rules
-                out.append(.setProxyRules(rules))
-            }
-        }
-    }
-
-    /// A machine that starts again hears of the Services one after the other.
-    mutating func noteService(at now: Instant) {
-        guard !areServicesKnown else { return }
-        let known = now + configuration.limits.servicesPause
-        servicesKnownFrom = min(servicesKnownFrom ?? known, known)
-    }
-
     mutating func wakeServices(at now: Instant) {
-        guard !areServicesKnown, let deadline = servicesKnownFrom, deadline <= now else { return }
-        servicesKnownFrom = nil
-        areServicesKnown = zone.hasServices
-        isProxyStale = true
-        zone.isComplete = true
-        isZoneStale = true
+        guard services.wake(at: now) else { return }
         if !observed.hasStarted { restartPolicies() }
         // Where nobody speaks of Services, an old Store is better than none.
-        if observed.hasStarted || !areServicesKnown { publishMissingAssignments(at: now) }
+        if observed.hasStarted || !services.areServicesKnown { publishMissingAssignments(at: now) }
     }
 
     /// Adds the rows that the Store has and the table lacks: those who know them may be away, and
@@ -69,18 +39,15 @@ extension DaemonCore {
     mutating func updateRoutes(
         _ objects: [(ObjectKey, JSON?)], into out: inout Outbox<DaemonEffect>
     ) {
-        var isNews = false
         for (key, json) in objects where key.resource == .nodes {
             // What a snapshot on the disk held was never told as a change.
-            guard routesByNode != nil else { return reloadRoutes(into: &out) }
+            guard routes.isLoaded else { return reloadRoutes(into: &out) }
             noteNodeZone(key.name, json)
             // Named without its argument, the method would be kept with a copy of this core.
             let route = json.flatMap { self.route($0) }
-            guard routesByNode?[key.name] != route else { continue }
-            routesByNode?[key.name] = route
-            isNews = true
+            routes.set(route, ofNode: key.name)
         }
-        if isNews { publishRoutes(into: &out) }
+        routes.publish(into: &out)
     }
 
     mutating func reloadRoutes(into out: inout Outbox<DaemonEffect>) {
@@ -89,13 +56,12 @@ extension DaemonCore {
             routes[key.name] = route(json)
             noteNodeZone(key.name, json)
         }
-        routesByNode = routes
-        publishRoutes(into: &out)
+        self.routes.load(routes, into: &out)
     }
 
     private mutating func noteNodeZone(_ name: String, _ json: JSON?) {
         let zone = json?["metadata"]?["labels"]?["topology.kubernetes.io/zone"]?.string
-        if proxy.setZone(zone, ofNode: name) { isProxyStale = true }
+        services.setTopologyZone(zone, ofNode: name)
     }
 
     /// Addresses are read and written anew: a machine says its own, and the kernel's tools would
@@ -109,13 +75,5 @@ extension DaemonCore {
         return PodRoute(
             podCIDR: podCIDR.description, gateway: gateway.description,
             isTunnelled: !(configuration.neighbours?.contains(gateway) ?? true))
-    }
-
-    private mutating func publishRoutes(into out: inout Outbox<DaemonEffect>) {
-        let known = routesByNode ?? [:]
-        let fresh = known.keys.sorted().compactMap { known[$0] }
-        guard fresh != routes else { return }
-        routes = fresh
-        out.append(.setRoutes(fresh))
     }
 }

@@ -7,7 +7,6 @@ import JSON
 import Kubelet
 import Objects
 package import Raft
-package import Services
 package import Store
 
 /// One machine: the mesh, the log, the Store, the API, the controllers, the kubelet and the
@@ -28,8 +27,8 @@ package struct DaemonCore: Sendable {
     var api: APICore
     var control: ControlCore
     var kubelet: KubeletCore
-    package internal(set) var zone: DNSZone
-    var proxy: ServiceProxy
+    package internal(set) var services: ServicePublisher
+    var routes: RouteTable = RouteTable()
 
     /// The types that the API serves in every cluster, by group and plural name.
     let resources: [ResourceName: Resource]
@@ -62,17 +61,6 @@ package struct DaemonCore: Sendable {
     var raftAddresses: [MachineName: PeerAddress] = [:]
     /// What every Pod that is bound to this machine says in its text.
     let ownMention: ByteSearch
-    /// Nil until the Nodes of the Store were read.
-    var routesByNode: [String: PodRoute]?
-    /// As the shell was told them; nil before that.
-    var routes: [PodRoute]?
-    var proxyRules: ProxyRules?
-    var isProxyStale = true
-    /// When the Services count as known: a moment after the mesh told the first one. Before that,
-    /// when its silence is over.
-    var servicesKnownFrom: Instant?
-    var areServicesKnown = false
-    var isZoneStale = false
     var policyState = PolicyState()
     var isLeaving = false
 
@@ -126,8 +114,7 @@ package struct DaemonCore: Sendable {
             }, uniquingKeysWith: { first, _ in first })
         control = ControlCore(configuration: configuration.control, random: fork())
         kubelet = KubeletCore(configuration: configuration.kubelet, random: fork())
-        zone = DNSZone(domain: configuration.clusterDomain)
-        proxy = ServiceProxy(configuration: configuration.proxy, machine: configuration.name)
+        services = ServicePublisher(configuration)
         scans = ScanQueue(seats: configuration.limits.scanSeats)
         seeds = fork()
         api.refresh(from: store.snapshot)
@@ -243,7 +230,7 @@ package struct DaemonCore: Sendable {
         consider(liveness.deadline)
         consider(virtualAddress.deadline)
         consider(upkeep.deadline)
-        if !areServicesKnown { consider(servicesKnownFrom) }
+        consider(services.deadline)
         if leadership.isControlling { consider(control.deadline) }
         if leadership.isLoading || policyState.load != nil { consider(.zero) }
         return earliest
@@ -318,7 +305,7 @@ package struct DaemonCore: Sendable {
                 kubeletEffects.recycle(&effects)
             }
         }
-        publishServices(into: &out)
+        services.publish(into: &out)
         publishPolicies(into: &out)
         renewView()
         deadline = earliestDeadline
@@ -375,7 +362,7 @@ package struct DaemonCore: Sendable {
     private mutating func onStart(_ seeds: [GossipSeed], at now: Instant) {
         stepGossip(.keep(raft.membership.members), at: now)
         stepGossip(.join(seeds: seeds), at: now)
-        servicesKnownFrom = now + configuration.limits.servicesSilenceMax
+        services.beginWaiting(until: now + configuration.limits.servicesSilenceMax)
         synchronize(at: now)
     }
 

@@ -90,7 +90,7 @@ extension DaemonShell {
         case .setProxyRules(let rules): network.setProxyRules(rules)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)
         case .holdVirtualAddress(let isHolder): network.holdVirtualAddress(isHolder)
-        case .zoneChanged: zone.withLockedValue { $0 = core.zone }
+        case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
         case .mark(let text): logger.debug("\(text)")
         }
     }

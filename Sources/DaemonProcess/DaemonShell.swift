@@ -132,7 +132,7 @@ actor DaemonShell {
         self.network = network
         podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
         peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
-        zone = NIOLockedValueBox(core.zone)
+        zone = NIOLockedValueBox(core.services.zone)
         waitingReads = WaitingReads(countMax: core.configuration.limits.waitingReadsMax)
         self.eventLoop = eventLoop
         self.logger = logger

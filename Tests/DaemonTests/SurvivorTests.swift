@@ -14,7 +14,8 @@ import Testing
 
     private func code(_ name: String, _ machine: OneMachine) -> DNSResponseCode? {
         let question = DNSQuestion(name: "\(name).svc.cluster.local", type: .a)
-        guard case .answer(let answer) = machine.core.zone.resolve(question) else { return nil }
+        let zone: DNSZone = machine.core.services.zone
+        guard case .answer(let answer) = zone.resolve(question) else { return nil }
         return answer.code
     }
 

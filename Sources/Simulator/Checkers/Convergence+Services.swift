@@ -97,7 +97,8 @@ extension Convergence {
 
     private static func addresses(of name: String, _ machine: VirtualMachine) -> [String] {
         let question = DNSQuestion(name: name, type: .a)
-        guard case .answer(let answer) = machine.core?.zone.resolve(question) else { return [] }
+        guard case .answer(let answer) = machine.core?.services.zone.resolve(question)
+        else { return [] }
         return answer.answers.compactMap { record in
             guard case .a(let octets) = record.data else { return nil }
             return octets.map { String($0) }.joined(separator: ".")

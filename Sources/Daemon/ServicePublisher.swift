@@ -1,0 +1,81 @@
+import Base
+import Gossip
+package import Services
+
+/// This node's DNS zone and Service proxy, and what the shell has been told about them.
+///
+/// A restarted node learns the Services one by one from gossip. Until it has probably heard of all,
+/// its proxy rules are provisional, so that the kernel keeps those of the previous run.
+///
+/// Invariants:
+/// 1. Every change of the zone or the rules is announced by the next ``publish(into:)``, once.
+/// 2. The same rules are never published twice in a row.
+/// 3. Rules that have stopped being provisional never become so again.
+package struct ServicePublisher: Sendable {
+    package private(set) var zone: DNSZone
+    private var proxy: ServiceProxy
+    private var publishedRules: ProxyRules?
+    private var isZoneStale: Bool = false
+    private var isProxyStale: Bool = true
+    private(set) var areServicesKnown: Bool = false
+    /// When the wait for gossip ends: shortly after the first Service, or after a long silence.
+    private var waitEnd: Instant?
+
+    init(_ configuration: DaemonConfiguration) {
+        zone = DNSZone(domain: configuration.clusterDomain)
+        proxy = ServiceProxy(configuration: configuration.proxy, machine: configuration.name)
+    }
+
+    var deadline: Instant? { areServicesKnown ? nil : waitEnd }
+
+    /// The node has started, and waits for gossip until `end` at most.
+    mutating func beginWaiting(until end: Instant) { waitEnd = end }
+
+    /// Applies a row of the assignment table.
+    ///
+    /// - Parameter pause: how long to wait for the other Services once the first has arrived.
+    mutating func update(_ entry: AssignmentEntry, pause: Span, at now: Instant) {
+        zone.update(entry)
+        isZoneStale = true
+        if proxy.update(entry) { isProxyStale = true }
+        guard !areServicesKnown, entry.service != nil else { return }
+        waitEnd = min(waitEnd ?? .distantFuture, now + pause)
+    }
+
+    mutating func setSilent(_ isSilent: Bool, node: MachineName) {
+        if proxy.setSilent(isSilent, node: node) { isProxyStale = true }
+    }
+
+    mutating func setTopologyZone(_ zone: String?, ofNode name: String) {
+        if proxy.setZone(zone, ofNode: name) { isProxyStale = true }
+    }
+
+    /// Drops a node that gossip has forgotten, without making the rules stale.
+    mutating func forget(_ node: MachineName) { _ = proxy.setSilent(false, node: node) }
+
+    /// Returns true when the wait for gossip has just ended.
+    mutating func wake(at now: Instant) -> Bool {
+        guard let deadline, deadline <= now else { return false }
+        waitEnd = nil
+        areServicesKnown = zone.hasServices
+        zone.isComplete = true
+        isProxyStale = true
+        isZoneStale = true
+        return true
+    }
+
+    /// Tells the shell what changed since the last call.
+    mutating func publish(into out: inout Outbox<DaemonEffect>) {
+        if isZoneStale {
+            isZoneStale = false
+            out.append(.zoneChanged)
+        }
+        guard isProxyStale else { return }
+        isProxyStale = false
+        var rules: ProxyRules = proxy.rules
+        rules.isProvisional = !areServicesKnown
+        guard rules != publishedRules else { return }
+        publishedRules = rules
+        out.append(.setProxyRules(rules))
+    }
+}
