@@ -41,8 +41,8 @@ extension DaemonCore {
     private mutating func shareSeats(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         guard let levels = api.changedLevels(store.snapshot) else { return }
         beginScans(scans.configure(levels), at: now, into: &out)
-        for next in fairness.configure(levels) {
-            guard let request = unpark(next) else { continue }
+        for next in seats.configure(levels) {
+            guard let request = seats.unpark(next) else { continue }
             admit(next, request, at: now, into: &out)
         }
     }
@@ -52,18 +52,11 @@ extension DaemonCore {
         _ ticket: Ticket, _ request: APIRequest, _ flow: FlowIdentity?, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) -> Bool {
-        switch fairness.arrive(ticket, flow, at: now) {
+        let bytesMax: Int = configuration.limits.pendingBytesMax - pending.bytes
+        switch seats.arrive(ticket, request, flow, bytesMax: bytesMax, at: now) {
         case .admitted: return true
-        case .queued:
-            let limits = configuration.limits
-            guard pending.bytes + parkedBytes + request.body.count <= limits.pendingBytesMax else {
-                _ = fairness.finish(ticket)
-                out.append(.respond(ticket, .status(Self.tooManyRequests)))
-                return false
-            }
-            parked[ticket] = request
-            parkedBytes += request.body.count
-        case .refused:
+        case .parked: break
+        case .rejected:
             out.append(.respond(ticket, .status(Self.tooManyRequests)))
         }
         return false
@@ -84,8 +77,8 @@ extension DaemonCore {
             let finished = pending.takeFinishedClients()
             guard !finished.isEmpty else { return }
             for ticket in finished {
-                for next in fairness.finish(ticket) {
-                    guard let request = unpark(next) else { continue }
+                for next in seats.finish(ticket) {
+                    guard let request = seats.unpark(next) else { continue }
                     admit(next, request, at: now, into: &out)
                 }
             }
@@ -94,22 +87,14 @@ extension DaemonCore {
 
     /// Answers requests that have waited too long for a seat.
     mutating func wakeFairness(at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        guard let deadline = fairness.deadline, deadline <= now else { return }
-        for ticket in fairness.expired(at: now) {
-            guard unpark(ticket) != nil else { continue }
+        for ticket in seats.expire(at: now) {
             out.append(.respond(ticket, .status(Self.tooManyRequests)))
         }
     }
 
     /// A client that has gone needs neither seat nor place.
     mutating func forgetSeat(of ticket: Ticket) {
-        guard unpark(ticket) != nil else { return }
+        guard seats.unpark(ticket) != nil else { return }
         pending.noteFinished(ticket)
-    }
-
-    private mutating func unpark(_ ticket: Ticket) -> APIRequest? {
-        guard let request = parked.removeValue(forKey: ticket) else { return nil }
-        parkedBytes -= request.body.count
-        return request
     }
 }

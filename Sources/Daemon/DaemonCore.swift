@@ -52,10 +52,7 @@ package struct DaemonCore: Sendable {
     package internal(set) var identities: IdentityBook
     var upkeep = IdentityUpkeep()
     var observed = ObservedDocuments()
-    var fairness = FairnessCore()
-    /// Requests that wait for a seat, and the bytes that they hold.
-    var parked: [Ticket: APIRequest] = [:]
-    var parkedBytes = 0
+    var seats: SeatQueue = SeatQueue()
     var scans: ScanQueue
     /// Where members receive the log, as their last change said: asked for with every message.
     var raftAddresses: [MachineName: PeerAddress] = [:]
@@ -223,7 +220,7 @@ package struct DaemonCore: Sendable {
         consider(raft.deadline)
         consider(kubelet.deadline)
         consider(pending.deadline)
-        consider(fairness.deadline)
+        consider(seats.deadline)
         consider(scans.seats.deadline)
         consider(watches.deadline)
         consider(membership.deadline)
