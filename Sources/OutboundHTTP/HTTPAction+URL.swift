@@ -10,8 +10,9 @@ extension HTTPAction {
     }
 
     private init?(_ parts: URLComponents, headers: [HTTPHeader], timeout: Span) {
+        // `host` decodes Punycode, which DNS cannot look up, with ICU data that is not linked.
         guard let scheme = parts.scheme?.lowercased(), ["http", "https"].contains(scheme),
-            let host = parts.host, !host.isEmpty
+            let host = parts.encodedHost, !host.isEmpty
         else { return nil }
         var path = parts.percentEncodedPath.isEmpty ? "/" : parts.percentEncodedPath
         if let query = parts.percentEncodedQuery { path += "?\(query)" }

@@ -168,6 +168,7 @@ private final class ParrotHandler: ChannelInboundHandler {
         #expect(action?.host == "example.com")
         #expect(action?.port == 8_443)
         #expect(action?.path == "/pods?zone=a")
+        #expect(HTTPAction(url: "http://xn--bcher-kva.example")?.host == "xn--bcher-kva.example")
         #expect(HTTPAction(url: "http://example.com")?.port == 80)
         #expect(HTTPAction(url: "http://example.com")?.path == "/")
     }
