@@ -25,10 +25,14 @@ let selfContained: [LinkerSetting] =
         "swift_RegexParser", "swift_StringProcessing",
     ].map { .linkedLibrary($0) }
 
-/// Set `PODMESH_SYMBOLS` to keep the symbol table for a profiler or debugger.
+/// Nothing looks up the binary's symbols at run time. Set `PODMESH_SYMBOLS` to keep them for a
+/// profiler or debugger.
 let stripped: [LinkerSetting] =
-    Context.environment["PODMESH_SYMBOLS"] == nil
-    ? [.unsafeFlags(["-Xlinker", "--strip-all"], .when(configuration: .release))] : []
+    Context.environment["PODMESH_SYMBOLS"] != nil
+    ? []
+    : ["--strip-all", "--no-export-dynamic"].map {
+        .unsafeFlags(["-Xlinker", $0], .when(configuration: .release))
+    }
 
 /// The products of other packages that targets may use.
 let products: [String: [String]] = [

@@ -2,7 +2,7 @@
 # Builds podmesh and its tests. Sourced after common.sh.
 
 # swift_release SUBCOMMAND ARGUMENT…: every script passes the same options, because SwiftPM
-# rebuilds everything when one differs. Debug information would add a third to the build time.
+# rebuilds everything when one differs.
 swift_release() {
     subcommand=$1
     shift
