@@ -33,16 +33,13 @@ extension DaemonShell {
 
     /// Trusts and bars whom the Store says.
     func onTrustChanged() {
-        let book = core.identities
-        var barred: [MachineName: UInt64] = [:]
-        for name in book.names {
-            guard let serial = book.records[name]?.barredUpTo, serial > 0 else { continue }
-            barred[name] = serial
-            sealer.revoke(name, upTo: serial)
-            if book.isRemoved(name) { links?.disconnect(name) }
-        }
-        trust.bar(barred)
-        if let keyring = book.keyring { adopt(keyring) }
+        let update = TrustUpdate(core.identities, savedGeneration: identity.generation)
+        for (name, serial) in update.revokedSerials { sealer.revoke(name, upTo: serial) }
+        for name in update.removedNodes { links?.disconnect(name) }
+        trust.bar(update.revokedSerials)
+        if let keyring = core.identities.keyring { openVaults(of: keyring) }
+        if let issuing { frontProxy.use(issuing.entry.id, issuing.secrets) }
+        if let keyring = update.keyring { adopt(keyring) }
         if core.isRemoved, !isRemoved {
             isRemoved = true
             logger.critical("this machine was removed from the cluster")
@@ -51,9 +48,6 @@ extension DaemonShell {
     }
 
     private func adopt(_ keyring: Keyring) {
-        openVaults(of: keyring)
-        if let issuing { frontProxy.use(issuing.entry.id, issuing.secrets) }
-        guard keyring.generation >= identity.generation else { return }
         sealer.trust(keyring.authorities.map(\.meshPublicKey))
         let authorities = keyring.authorities.map(IdentityDirectory.Authority.init)
         guard

@@ -1,4 +1,5 @@
 package import Base
+import Daemon
 import HostSystem
 import NIOConcurrencyHelpers
 package import NIOCore
@@ -11,15 +12,9 @@ package import PKI
 package final class MachineTrust: Sendable {
     private struct State {
         var contexts: Contexts
-        /// Certificates of these machines with at most these serials are refused.
-        var barred: [MachineName: UInt64] = [:]
-        /// Ids of the trusted authorities.
-        var authorities: Set<String>
-        /// Their certificates.
+        var connections: ConnectionTrust<any Channel>
+        /// The certificates of the trusted CAs.
         var authorityPEMs: [String]
-        /// Connections whose peer showed a certificate.
-        var connections: [ObjectIdentifier: (channel: any Channel, subject: CertificateSubject)] =
-            [:]
     }
 
     private struct Contexts {
@@ -40,7 +35,7 @@ package final class MachineTrust: Sendable {
         state = NIOLockedValueBox(
             State(
                 contexts: try Contexts(MachineTLS(identity)),
-                authorities: Set(identity.authorities.map(\.id)),
+                connections: ConnectionTrust(issuers: Set(identity.authorities.map(\.id))),
                 authorityPEMs: identity.authorities.map(\.certificatePEM)))
     }
 
@@ -54,29 +49,18 @@ package final class MachineTrust: Sendable {
     /// From now on these certificates are shown, and these authorities are trusted.
     package func use(_ identity: IdentityDirectory.Contents) throws {
         let contexts = try Contexts(MachineTLS(identity))
-        state.withLockedValue { state in
+        let rejected: [any Channel] = state.withLockedValue { state in
             state.contexts = contexts
-            state.authorities = Set(identity.authorities.map(\.id))
             state.authorityPEMs = identity.authorities.map(\.certificatePEM)
+            return state.connections.trust(issuers: Set(identity.authorities.map(\.id)))
         }
-        closeRefused()
+        for channel in rejected { channel.close(promise: nil) }
     }
 
     /// From now on certificates of these machines with at most these serials are refused.
     package func bar(_ serials: [MachineName: UInt64]) {
-        state.withLockedValue { $0.barred = serials }
-        closeRefused()
-    }
-
-    /// Whether somebody with that certificate is let in; TLS has verified the signature.
-    func admits(_ subject: CertificateSubject) -> Bool {
-        state.withLockedValue { Self.admits(subject, $0) }
-    }
-
-    private static func admits(_ subject: CertificateSubject, _ state: State) -> Bool {
-        guard state.authorities.contains(subject.authority) else { return false }
-        guard let machine = subject.machine else { return true }
-        return subject.serial > state.barred[machine] ?? 0
+        let rejected: [any Channel] = state.withLockedValue { $0.connections.revoke(upTo: serials) }
+        for channel in rejected { channel.close(promise: nil) }
     }
 
     /// Who shows this certificate, which TLS has not judged: a client whose certificate is bad gets
@@ -93,23 +77,19 @@ package final class MachineTrust: Sendable {
     /// Notes who is at the other end, to close the connection when he is let in no more; false when
     /// he is not let in now.
     package func enter(_ subject: CertificateSubject, on channel: any Channel) -> Bool {
-        let id = ObjectIdentifier(channel)
-        let isAdmitted = state.withLockedValue { state in
-            guard Self.admits(subject, state) else { return false }
-            state.connections[id] = (channel, subject)
-            return true
+        let peer: PeerCertificate = PeerCertificate(subject)
+        guard let ticket = state.withLockedValue({ $0.connections.admit(channel, peer) }) else {
+            return false
         }
-        guard isAdmitted else { return false }
         channel.closeFuture.whenComplete { [state] _ in
-            state.withLockedValue { _ = $0.connections.removeValue(forKey: id) }
+            state.withLockedValue { $0.connections.onClosed(ticket) }
         }
         return true
     }
+}
 
-    private func closeRefused() {
-        let refused = state.withLockedValue { state in
-            state.connections.values.filter { !Self.admits($0.subject, state) }.map(\.channel)
-        }
-        for channel in refused { channel.close(promise: nil) }
+extension PeerCertificate {
+    fileprivate init(_ subject: CertificateSubject) {
+        self.init(issuer: subject.authority, node: subject.machine, serial: subject.serial)
     }
 }

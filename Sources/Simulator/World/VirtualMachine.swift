@@ -31,6 +31,10 @@ final class VirtualMachine {
     var isRemovalAsked = false
     /// It is removed: the cluster bars it.
     var isBarred = false
+    /// The operator does not power it off after its removal.
+    var outlivesRemoval: Bool = false
+    var certificateSerial: UInt64 = 1
+    var trust: VirtualTrust = VirtualTrust()
     /// What is on its disk is not what was written.
     var isDamaged = false
     /// When the daemon that was told to end starts again; nil for never.

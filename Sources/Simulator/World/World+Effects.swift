@@ -25,10 +25,10 @@ extension World {
         case .left: machine.hasSaidGoodbye = true
         case .sendRaft(let name, let address, let message):
             send(message, from: machine, to: peer(name, at: address.ip))
-        case .identityAnswered(let ticket, let error): onIdentityAnswered(ticket, error)
-        case .renewCertificates:
-            // Datagrams are not sealed here, so what counts is the record of the renewal.
-            renewCertificates(of: machine)
+        case .identityAnswered(let ticket, let error):
+            onIdentityAnswered(ticket, error, on: machine)
+        case .trustChanged: updateTrust(of: machine)
+        case .renewCertificates: renewCertificates(of: machine)
         case .persist(let persist):
             let records = persist.records.map { $0.encoded() }
             for record in records { trace.bytes(record) }
@@ -74,7 +74,7 @@ extension World {
         case .issuePodToken(let ticket, let issue): sign(issue, ticket, on: machine)
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
-        case .setRoutes, .setProxyRules, .zoneChanged, .trustChanged, .podFenced: break
+        case .setRoutes, .setProxyRules, .zoneChanged, .podFenced: break
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1
         }
@@ -179,6 +179,7 @@ extension World {
     }
 
     /// What a shell does with fresh keys, without keys.
+    /// Datagrams are not sealed here, so what counts is the record of the renewal.
     private func renewCertificates(of machine: VirtualMachine) {
         guard let issuing = machine.core?.identities.keyring?.issuing else { return }
         let wall = machine.clock.wall(at: now)

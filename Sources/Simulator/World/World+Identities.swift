@@ -46,7 +46,9 @@ extension World {
     }
 
     /// The operator removes the machine, and switches it off when that is done.
-    package func askForRemoval(of number: Int) {
+    /// - Parameter staysOn: the node keeps running instead, and keeps talking to the others.
+    package func askForRemoval(of number: Int, staysOn: Bool = false) {
+        machines[number].outlivesRemoval = staysOn
         machines[number].isLost = true
         machines[number].isRemovalAsked = true
         ask(for: .remove(number))
@@ -102,8 +104,12 @@ extension World {
     }
 
     /// A machine has answered; what it refused is asked for again.
-    func onIdentityAnswered(_ ticket: Ticket, _ error: StatusError?) {
-        guard let task = identityTasks.removeValue(forKey: ticket) else { return }
+    func onIdentityAnswered(_ ticket: Ticket, _ error: StatusError?, on node: VirtualMachine) {
+        guard let task = identityTasks.removeValue(forKey: ticket) else {
+            // The node's own renewal, whose ticket is the new serial.
+            if error == nil { node.certificateSerial = ticket.number }
+            return
+        }
         // That a rotation is under way, or none, is what the operator wants to hear.
         guard error == nil || error?.reason == .conflict && !task.isRemoval else { return }
         guard !isDone(task) else { return }
@@ -112,6 +118,7 @@ extension World {
             machines[number].isBarred = true
             coverage.note(.removal)
             trace.note("is removed", machines[number].name.text, at: now)
+            if machines[number].outlivesRemoval { return }
             // The operator switches it off, and often brings another one.
             crash(number)
             if random.chance(0.5) { join() }
@@ -130,14 +137,6 @@ extension World {
     }
 
     package func isRemoved(_ number: Int) -> Bool { machines[number].isBarred }
-
-    /// Whether the receiver's seal would refuse what the sender says.
-    func isBarred(_ sender: Int, by receiver: VirtualMachine) -> Bool {
-        // Only then does any Store say so.
-        guard machines[sender].isRemovalAsked else { return false }
-        let name = machines[sender].name
-        return receiver.core?.inspect { $0.identities.isRemoved(name) } ?? false
-    }
 
     private static let firstAuthority = "00000001"
     private static let operatorPause = Span.seconds(2)

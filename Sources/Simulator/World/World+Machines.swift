@@ -42,6 +42,7 @@ extension World {
         }
         if machine.isDamaged { return fail("\(machine.name) starts from a damaged disk") }
         checkers.forget(machine)
+        updateTrust(of: machine)
         let peers = machine.peers.keys.sorted().compactMap { machine.peers[$0] }
         var seeds = peers + machine.seeds.filter { machine.peers[$0.name] == nil }
         if seeds.isEmpty, machine.number != 0 { seeds = [seed(machines[0])] }
@@ -95,6 +96,7 @@ extension World {
         checkers.outages.noteTrouble(at: now)
         machine.holdsVirtualAddress = false
         machine.core = nil
+        machine.trust = VirtualTrust()
         machine.isUp = false
         machine.life += 1
         machine.isPaused = false

@@ -159,7 +159,7 @@ package final class World {
             give(input, to: machines[number])
         case .datagram(let from, let to, let payload):
             let sender = machines[from]
-            guard !isBarred(from, by: machines[to]) else { return }
+            guard acceptsDatagram(from: sender, at: machines[to]) else { return }
             let address = PeerAddress(ip: sender.address, port: Self.meshPort)
             give(
                 .datagram(from: sender.name, address: address, payload: payload),
@@ -189,9 +189,9 @@ package final class World {
     }
 
     private func deliver(_ frame: PeerFrame, _ from: Int, _ to: Int, _ link: Int) {
-        guard network.isCurrent(link: link, from, to), !isBarred(from, by: machines[to]) else {
-            return
-        }
+        guard network.isCurrent(link: link, from, to),
+            acceptsFrame(from: machines[from], link: link, at: machines[to])
+        else { return }
         let sender = machines[from].name
         switch frame.kind {
         case .state: give(.state(from: sender, payload: frame.bytes), to: machines[to])

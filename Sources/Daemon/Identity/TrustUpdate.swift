@@ -1,0 +1,24 @@
+package import Base
+
+/// What a node must change about whom it trusts, after the identities in its Store have changed.
+/// It follows from the Store alone, so a node that missed some changes comes to the same result.
+package struct TrustUpdate: Sendable {
+    /// Certificates of these nodes are rejected up to and including these serials. The entry stays
+    /// when a removed node's name is admitted again, because the new serial is higher.
+    package private(set) var revokedSerials: [MachineName: UInt64] = [:]
+    /// Connections to these nodes must be closed. In the order of their names.
+    package private(set) var removedNodes: [MachineName] = []
+    /// The keyring whose CAs to trust; nil to keep the present ones.
+    package let keyring: Keyring?
+
+    /// - Parameter savedGeneration: of the keyring in the node's identity file. A restarted node's
+    ///   Store begins at its snapshot, whose keyring may hold a CA that was dropped since.
+    package init(_ book: IdentityBook, savedGeneration: UInt64) {
+        keyring = book.keyring.flatMap { $0.generation >= savedGeneration ? $0 : nil }
+        for name in book.names {
+            guard let record = book.records[name], record.barredUpTo > 0 else { continue }
+            revokedSerials[name] = record.barredUpTo
+            if record.isRemoved { removedNodes.append(name) }
+        }
+    }
+}
