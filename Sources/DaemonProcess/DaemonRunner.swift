@@ -163,17 +163,25 @@ package struct DaemonRunner: Sendable {
     private func open(
         _ identity: inout IdentityDirectory.Contents, in directory: IdentityDirectory
     ) throws(ShellError) -> LogDirectory.Contents {
-        let keys = identity.storageKeys ?? .make(at: .now)
-        if identity.storageKeys != keys {
-            identity.storageKeys = keys
-            try directory.write(identity)
+        var rotation = StorageKeyRotation(keyCount: identity.storageKeys?.entries.count ?? 0)
+        var log: LogDirectory.Contents?
+        var next: StorageKeyRotation.Step? = rotation.start()
+        while let step = next {
+            let keys: StorageKeys = identity.storageKeys ?? .none
+            switch step {
+            case .addKey:
+                identity.storageKeys = keys.adding(at: .now)
+                try directory.write(identity)
+            case .reencrypt:
+                log = try LogDirectory.open(
+                    configuration.dataDirectory, clusterID: identity.clusterID, keys: keys)
+            case .dropOldKeys:
+                identity.storageKeys = keys.newestOnly
+                try directory.write(identity)
+            }
+            next = rotation.finishStep(succeeded: true)
         }
-        let log = try LogDirectory.open(
-            configuration.dataDirectory, clusterID: identity.clusterID, keys: keys)
-        if keys != keys.newestOnly {
-            identity.storageKeys = keys.newestOnly
-            try directory.write(identity)
-        }
+        guard let log else { preconditionFailure("the steps of a start did not open the WAL") }
         return log
     }
 

@@ -132,7 +132,9 @@ extension DaemonShell {
             }
             var renewed = shell.identity
             renewed.renew(key, mesh, certificate)
-            shell.save(renewed) { $0.install(key, mesh, certificate, reason) }
+            shell.save(renewed) { shell, isSaved in
+                if isSaved { shell.install(key, mesh, certificate, reason) }
+            }
         }
     }
 
@@ -149,49 +151,63 @@ extension DaemonShell {
                 "reason": "\(reason.rawValue)", "serial": "\(certificate.mesh.serial)",
             ])
         receive(.certificateInstalled(certificate.mesh))
-        renewStorageKey()
+        perform(keyRotation.rotate())
     }
 
-    /// What is sealed with a key that is not on the disk is lost with the next stop. Whatever is
-    /// written of the identity from now on has the key, too.
-    private func renewStorageKey() {
-        let keys = (identity.storageKeys ?? .none).adding(at: .now)
+    // MARK: Storage keys
+
+    /// Changes `identity` before the file, so that every later write has the same keys.
+    private func perform(_ step: StorageKeyRotation.Step?) {
+        guard let step else { return }
+        let keys: StorageKeys = identity.storageKeys ?? .none
+        switch step {
+        case .addKey: save(keys.adding(at: .now))
+        case .reencrypt: reencrypt(with: keys)
+        case .dropOldKeys: save(keys.newestOnly)
+        }
+    }
+
+    private func save(_ keys: StorageKeys) {
         identity.storageKeys = keys
-        save(identity) { $0.reseal(with: keys) }
+        save(identity) { shell, isSaved in
+            shell.perform(shell.keyRotation.finishStep(succeeded: isSaved))
+        }
     }
 
-    /// Writes the log and the snapshot anew with the newest of these keys, then forgets the others.
-    /// A start does the same when this was interrupted.
-    private func reseal(with keys: StorageKeys) {
-        guard let current = keys.current else { return }
+    private func reencrypt(with keys: StorageKeys) {
         log.reseal(with: keys) { [self] result in
+            let succeeded: Bool
+            switch result {
+            case .success:
+                succeeded = true
+                logger.info("sealed the log anew", metadata: ["key": "\(keys.current?.name ?? "")"])
+            case .failure(let error):
+                succeeded = false
+                logger.error("the log was not sealed anew", metadata: ["error": "\(error)"])
+            }
             eventLoop.execute {
-                self.assumeIsolated { shell in
-                    if case .failure(let error) = result {
-                        shell.logger.error(
-                            "the log was not sealed anew", metadata: ["error": "\(error)"])
-                        return
-                    }
-                    shell.identity.storageKeys?.forget(before: current.id)
-                    shell.save(shell.identity)
-                    shell.logger.info("sealed the log anew", metadata: ["key": "\(current.name)"])
-                }
+                self.assumeIsolated { $0.perform($0.keyRotation.finishStep(succeeded: succeeded)) }
             }
         }
     }
 
+    // MARK: The identity file
+
+    /// - Parameter then: called on the loop, with whether the file was written.
     private func save(
         _ contents: IdentityDirectory.Contents,
-        then: (@Sendable (isolated DaemonShell) -> Void)? = nil
+        then: (@Sendable (isolated DaemonShell, Bool) -> Void)? = nil
     ) {
         Self.identityQueue.async { [self] in
+            let isSaved: Bool
             do {
                 try identityDirectory.write(contents)
+                isSaved = true
             } catch {
                 logger.error("the identity cannot be written", metadata: ["error": "\(error)"])
-                return
+                isSaved = false
             }
-            if let then { eventLoop.execute { self.assumeIsolated { then($0) } } }
+            if let then { eventLoop.execute { self.assumeIsolated { then($0, isSaved) } } }
         }
     }
 

@@ -57,6 +57,7 @@ actor DaemonShell {
     nonisolated let identityDirectory: IdentityDirectory
     /// What the identity file holds.
     var identity: IdentityDirectory.Contents
+    var keyRotation: StorageKeyRotation
     let vaultKey: GossipIdentity
     /// The authorities' private keys by their ids, once the Store has told them.
     var secrets: [String: AuthoritySecrets] = [:]
@@ -122,6 +123,8 @@ actor DaemonShell {
     ) {
         self.configuration = configuration
         self.identity = identity.contents
+        keyRotation = StorageKeyRotation(
+            keyCount: identity.contents.storageKeys?.entries.count ?? 0)
         identityDirectory = identity.directory
         vaultKey = identity.vaultKey
         trust = identity.trust

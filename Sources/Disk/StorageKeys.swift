@@ -44,12 +44,6 @@ package struct StorageKeys: Codable, Sendable, Equatable {
     /// Without those that seal nothing any more.
     package var newestOnly: StorageKeys { StorageKeys(entries: entries.suffix(1)) }
 
-    /// Drops those that are older than the one of that id.
-    package mutating func forget(before id: UInt64) {
-        guard let index = entries.firstIndex(where: { $0.id == id }) else { return }
-        entries.removeFirst(index)
-    }
-
     package static func name(of id: UInt64) -> String {
         let digits = String(id, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits

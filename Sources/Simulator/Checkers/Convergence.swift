@@ -17,6 +17,11 @@ package struct Convergence {
 
     package func pending() -> String? {
         raft ?? mesh ?? virtualAddress ?? identities ?? stores ?? applications ?? clients
+            ?? storageKeys
+    }
+
+    private var storageKeys: String? {
+        running.first(where: \.storageKeys.hasOldKeys).map { "\($0.name) keeps old storage keys" }
     }
 
     /// What the cluster runs.

@@ -107,8 +107,9 @@ extension World {
     func onIdentityAnswered(_ ticket: Ticket, _ error: StatusError?, on node: VirtualMachine) {
         guard let task = identityTasks.removeValue(forKey: ticket) else {
             // The node's own renewal, whose ticket is the new serial.
-            if error == nil { node.certificateSerial = ticket.number }
-            return
+            guard error == nil else { return }
+            node.certificateSerial = ticket.number
+            return rotateStorageKey(of: node.number)
         }
         // That a rotation is under way, or none, is what the operator wants to hear.
         guard error == nil || error?.reason == .conflict && !task.isRemoval else { return }

@@ -43,6 +43,7 @@ extension World {
         if machine.isDamaged { return fail("\(machine.name) starts from a damaged disk") }
         checkers.forget(machine)
         updateTrust(of: machine)
+        openStorageKeys(of: machine)
         let peers = machine.peers.keys.sorted().compactMap { machine.peers[$0] }
         var seeds = peers + machine.seeds.filter { machine.peers[$0.name] == nil }
         if seeds.isEmpty, machine.number != 0 { seeds = [seed(machines[0])] }

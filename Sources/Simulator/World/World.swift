@@ -172,6 +172,8 @@ package final class World {
             let answer = machine.disk.finish(metadata, bytes, isInstall: isInstall)
             if case .snapshotInstalled = answer { coverage.note(.snapshotInstall) }
             give(answer, to: machine)
+        case .storageKeyWritten(let number, let life, let write):
+            if machines[number].life == life { finish(write, on: machines[number]) }
         case .operation(let number, let boot, let life, let ticket, let request):
             guard machines[number].boot == boot else { return }
             finishOperation(machines[number], life, ticket, request)
@@ -308,7 +310,8 @@ extension Delivery {
             .snapshotSynced(let machine, _, _, _, _), .operation(let machine, _, _, _, _),
             .containerEnds(let machine, _, _, _):
             machine
-        case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes:
+        case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes,
+            .storageKeyWritten:
             nil
         }
     }
