@@ -40,9 +40,6 @@ final class APIFront: HTTPRequestReceiver {
     private let tokens = NIOLockedValueBox<[ServiceAccountTokens]>([])
     private let heavyWork: HeavyWork<[UInt8]>
 
-    /// Bodies and answers from this size on take milliseconds, as does any YAML.
-    private static let heavyBytes = 64 * 1024
-
     /// - Parameter routes: answer the paths that are podmesh's own.
     init(shell: DaemonShell, routes: ClusterRoutes, auditor: Auditor?) {
         self.shell = shell
@@ -61,7 +58,7 @@ final class APIFront: HTTPRequestReceiver {
         if routes.take(request, exchange) { return }
         let credential = credential(of: request)
         let isHeavy =
-            request.body.count >= Self.heavyBytes
+            request.body.count >= HeavyWorkPolicy.bytesMin
             || !request.body.isEmpty && Self.isYAML(request.header("content-type") ?? "")
         guard isHeavy else { return read(request, of: credential, exchange) }
         offload(holding: request.body.count, for: credential, exchange) { [self] in
@@ -73,18 +70,10 @@ final class APIFront: HTTPRequestReceiver {
         holding bytes: Int, for credential: Credential, _ exchange: HTTPExchange,
         _ work: @escaping @Sendable () -> Void
     ) {
-        let client: [UInt8] =
-            switch credential {
-            case .user(let user): Array(user.name.utf8)
-            case .token(let claims): claims
-            case .none, .bootstrapToken, .invalid: []
-            }
+        let client: [UInt8] = HeavyWorkPolicy.client(of: credential)
         let count = bytes + HTTPLimits.streamBytes
         guard !heavyWork.submit(holding: count, for: client, work) else { return }
-        exchange.refuse(
-            StatusError(
-                .tooManyRequests, "Too many requests, please try again later.",
-                retryAfterSeconds: 1))
+        exchange.refuse(HeavyWorkPolicy.rejection)
     }
 
     private func read(_ request: HTTPRequest, of credential: Credential, _ exchange: HTTPExchange) {
@@ -156,7 +145,9 @@ final class APIFront: HTTPRequestReceiver {
         case .respond(let response):
             auditor?.write(input.audit?.completed(response, at: .now))
             let exchange = input.exchange
-            guard response.body.count >= Self.heavyBytes else { return exchange.respond(response) }
+            guard response.body.count >= HeavyWorkPolicy.bytesMin else {
+                return exchange.respond(response)
+            }
             offload(holding: response.body.count, for: input.request.credential, exchange) {
                 exchange.respond(encodingHere: response) {}
             }

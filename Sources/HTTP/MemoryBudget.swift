@@ -1,32 +1,32 @@
+import Daemon
 import NIOConcurrencyHelpers
 package import NIOCore
 
 /// What may wait in memory for clients, all connections together: requests that they have not
 /// ended, or answers that they have not read.
 ///
-/// When there is no more room, the connections are cut that have held some for the longest. To
-/// refuse the newest instead would let whoever fills the budget keep everybody else out.
+/// ``MemoryLedger`` decides which connections are closed when it runs out.
 package final class MemoryBudget: Sendable {
     /// Room that one request or answer holds. Later ones have higher numbers.
     package typealias Claim = UInt64
 
     private struct State {
-        var claims: [Claim: (bytes: Int, connection: any Channel)] = [:]
-        var bytes = 0
-        var newest: Claim = 0
+        var ledger: MemoryLedger
+        var connections: [Claim: any Channel] = [:]
     }
 
-    private let limit: Int
-    private let state = NIOLockedValueBox(State())
+    private let state: NIOLockedValueBox<State>
 
-    package init(limit: Int) { self.limit = limit }
+    package init(limit: Int) {
+        state = NIOLockedValueBox(State(ledger: MemoryLedger(limit: limit)))
+    }
 
     /// Whoever gets a claim calls ``release(_:)`` with it.
     package func claim(_ count: Int, on connection: any Channel) -> Claim {
         let claim = state.withLockedValue { state in
-            state.newest += 1
-            state.claims[state.newest] = (0, connection)
-            return state.newest
+            let claim: Claim = state.ledger.reserve()
+            state.connections[claim] = connection
+            return claim
         }
         enlarge(claim, by: count)
         return claim
@@ -34,28 +34,16 @@ package final class MemoryBudget: Sendable {
 
     package func enlarge(_ claim: Claim, by count: Int) {
         let oldest = state.withLockedValue { state -> [any Channel] in
-            guard let held = state.claims[claim]?.bytes else { return [] }
-            // One list may be larger than the whole budget, and a few of them must get through.
-            let counted = min(count, limit / 8 - held)
-            state.claims[claim]?.bytes += counted
-            state.bytes += counted
-            return state.bytes > limit ? takeOldest(from: &state) : []
+            let evicted: [Claim] = state.ledger.grow(claim, by: count)
+            return evicted.compactMap { state.connections.removeValue(forKey: $0) }
         }
         for connection in oldest { TLSRecordPacker.abort(connection) }
     }
 
     package func release(_ claim: Claim) {
-        state.withLockedValue { $0.bytes -= $0.claims.removeValue(forKey: claim)?.bytes ?? 0 }
-    }
-
-    /// Frees a quarter, so that the claims are seldom sorted.
-    private func takeOldest(from state: inout State) -> [any Channel] {
-        var connections: [any Channel] = []
-        for claim in state.claims.keys.sorted() where state.bytes > limit / 4 * 3 {
-            guard let held = state.claims.removeValue(forKey: claim) else { continue }
-            state.bytes -= held.bytes
-            connections.append(held.connection)
+        state.withLockedValue { state in
+            state.ledger.release(claim)
+            state.connections[claim] = nil
         }
-        return connections
     }
 }

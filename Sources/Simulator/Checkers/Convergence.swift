@@ -17,7 +17,11 @@ package struct Convergence {
 
     package func pending() -> String? {
         raft ?? mesh ?? virtualAddress ?? identities ?? stores ?? applications ?? clients
-            ?? storageKeys
+            ?? storageKeys ?? largeRequests
+    }
+
+    private var largeRequests: String? {
+        running.compactMap { node in node.front.pending.map { "\(node.name) holds \($0)" } }.first
     }
 
     private var storageKeys: String? {

@@ -114,6 +114,13 @@ extension World {
 
     func deliverRequest(_ ticket: Ticket) {
         guard let exchange = workload.exchanges[ticket] else { return }
+        let bytes: Int = exchange.request.body.count
+        guard bytes >= HeavyWorkPolicy.bytesMin else { return evaluateRequest(ticket) }
+        beginUpload(ticket, bytes: bytes, on: machines[exchange.machine])
+    }
+
+    func evaluateRequest(_ ticket: Ticket) {
+        guard let exchange = workload.exchanges[ticket] else { return }
         let machine = machines[exchange.machine]
         guard let view = machine.core?.inspect({ $0.view }) else { return answer(ticket, .lost) }
         guard !machine.isPaused else {

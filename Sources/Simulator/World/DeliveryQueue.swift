@@ -33,6 +33,7 @@ enum Delivery {
     case clientGivesUp(Ticket)
     indirect case response(Ticket, ClientSignal)
     case request(Ticket)
+    indirect case front(machine: Int, life: Int, FrontEvent)
     indirect case fault(Fault)
 }
 

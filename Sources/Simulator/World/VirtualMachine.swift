@@ -35,6 +35,7 @@ final class VirtualMachine {
     var outlivesRemoval: Bool = false
     var certificateSerial: UInt64 = 1
     var trust: VirtualTrust = VirtualTrust()
+    var front: VirtualFront = VirtualFront()
     var storageKeys: VirtualStorageKeys = VirtualStorageKeys()
     /// What is on its disk is not what was written.
     var isDamaged = false

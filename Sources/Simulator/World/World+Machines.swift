@@ -98,6 +98,7 @@ extension World {
         machine.holdsVirtualAddress = false
         machine.core = nil
         machine.trust = VirtualTrust()
+        machine.front = VirtualFront()
         machine.isUp = false
         machine.life += 1
         machine.isPaused = false

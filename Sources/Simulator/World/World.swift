@@ -186,6 +186,8 @@ package final class World {
         case .clientGivesUp(let ticket): giveUp(ticket)
         case .response(let ticket, let signal): tellClient(ticket, signal)
         case .request(let ticket): deliverRequest(ticket)
+        case .front(let number, let life, let event):
+            if machines[number].life == life { handle(event, on: machines[number]) }
         case .fault(let fault): hit(fault)
         }
     }
@@ -311,7 +313,7 @@ extension Delivery {
             .containerEnds(let machine, _, _, _):
             machine
         case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes,
-            .storageKeyWritten:
+            .storageKeyWritten, .front:
             nil
         }
     }
