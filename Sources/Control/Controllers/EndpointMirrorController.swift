@@ -36,18 +36,32 @@ package enum EndpointMirrorController: Controller {
         // Without their owner they are the garbage collector's.
         guard let endpoints = state.record(key), !endpoints.isBeingDeleted else { return result }
         var existing = EndpointSlices.all(of: endpoints, madeBy: manager, in: state)
-        for wanted in isMirrored(endpoints, in: state) ? slices(of: endpoints) : [] {
-            let fitting = existing.firstIndex {
-                $0.json["addressType"] == wanted["addressType"]
-                    && $0.json["ports"]?.array ?? [] == wanted["ports"]?.array ?? []
+        let all = isMirrored(endpoints, in: state) ? slices(of: endpoints) : []
+        // Writes commit in any order, so no write may drop an address that another one adds.
+        let current = Set(all.flatMap(addresses(of:)))
+        let listed: [ObjectKey: Set<String>] = Dictionary(
+            uniqueKeysWithValues: existing.map {
+                ($0.key, current.intersection(addresses(of: $0.json)))
+            })
+        for wanted in all {
+            let own = Set(addresses(of: wanted))
+            let candidates = existing.indices.filter {
+                let slice = existing[$0]
+                return slice.json["addressType"] == wanted["addressType"]
+                    && slice.json["ports"]?.array ?? [] == wanted["ports"]?.array ?? []
+                    && own.isSuperset(of: listed[slice.key] ?? [])
             }
-            guard let fitting else {
+            guard
+                let fitting = candidates.first(where: { listed[existing[$0].key] == own })
+                    ?? candidates.first
+            else {
                 result.propose(
                     .create(.endpointSlices, wanted), why: "the Endpoints have no slice for it")
                 continue
             }
             refresh(existing.remove(at: fitting), wanted, &result)
         }
+        if !result.proposals.isEmpty { existing.removeAll { listed[$0.key] != [] } }
         for record in existing {
             result.propose(
                 .delete(record.key, uid: record.uid), why: "the Endpoints have no such addresses")
@@ -64,6 +78,10 @@ package enum EndpointMirrorController: Controller {
         let service = ObjectKey(
             .services, namespace: endpoints.key.namespace, name: endpoints.key.name)
         return state.record(service).map { $0.spec["selector"]?.object?.isEmpty ?? true } ?? false
+    }
+
+    private static func addresses(of slice: JSON) -> [String] {
+        (slice["endpoints"]?.array ?? []).flatMap { $0["addresses"].strings }
     }
 
     private static func refresh(

@@ -3,6 +3,9 @@ import Objects
 
 /// The `discovery.k8s.io/v1.EndpointSlice`s of a Service. A Pod stays in the slice it is in, so
 /// that one change touches one slice.
+///
+/// Writes commit in any order. A Pod whose ports changed is therefore added to another slice first,
+/// and the slice that lists it is left alone until then.
 enum EndpointSlices {
     static let serviceLabel = "kubernetes.io/service-name"
     static let managedByLabel = "endpointslice.kubernetes.io/managed-by"
@@ -14,6 +17,15 @@ enum EndpointSlices {
         var existing: ObjectRecord?
         var ports: [JSON]
         var endpoints: [JSON] = []
+    }
+
+    /// The Pods that have the same ports.
+    private struct Group {
+        let ports: [JSON]
+        /// The slices that list some of them with these ports already.
+        var slices: [Slice]
+        /// The endpoints of the others.
+        let rest: [JSON]
     }
 
     /// The slices of a Service or of Endpoints that one controller keeps.
@@ -30,13 +42,25 @@ enum EndpointSlices {
         _ service: ObjectRecord, _ members: [ServiceMember], existing: [ObjectRecord],
         _ result: inout Reconciliation
     ) {
-        var pool = existing
-        var slices: [Slice] = []
         let hints = TrafficHints(service)
-        for group in ServiceMember.groups(members) {
-            slices += arrange(group.members, group.ports, hints, &pool)
+        var groups = ServiceMember.groups(members).map {
+            keep($0.members, $0.ports, hints, in: existing)
         }
-        if slices.isEmpty {
+        // A Service that is being deleted gets no new slice that a Pod could wait for.
+        let unplaced = Set(service.isBeingDeleted ? [] : groups.flatMap(\.rest).map(uid(of:)))
+        let held = Set(
+            existing.lazy.filter { slice in
+                !unplaced.isEmpty
+                    && endpoints(of: slice).contains { unplaced.contains(uid(of: $0)) }
+            }.map(\.key))
+        let used = held.union(groups.flatMap(\.slices).compactMap { $0.existing?.key })
+        var pool = existing.filter { !used.contains($0.key) }
+        var slices: [Slice] = []
+        for index in groups.indices {
+            groups[index].slices.removeAll { $0.existing.map { held.contains($0.key) } ?? false }
+            slices += place(groups[index], &pool)
+        }
+        if members.isEmpty {
             // A Service without Pods keeps one empty slice, so that readers know it was looked at.
             let placeholder = pool.isEmpty ? nil : pool.removeFirst()
             slices = [Slice(existing: placeholder, ports: [])]
@@ -48,33 +72,42 @@ enum EndpointSlices {
         }
     }
 
-    private static func arrange(
+    private static func endpoints(of slice: ObjectRecord) -> [JSON] {
+        slice.json["endpoints"]?.array ?? []
+    }
+
+    private static func uid(of endpoint: JSON) -> String? { endpoint["targetRef"]?["uid"]?.string }
+
+    private static func keep(
         _ members: [ServiceMember], _ ports: [JSON], _ hints: TrafficHints,
-        _ pool: inout [ObjectRecord]
-    ) -> [Slice] {
+        in existing: [ObjectRecord]
+    ) -> Group {
         var waiting: [String: JSON] = [:]
         for member in members { waiting[member.uid] = endpoint(member, hints) }
         var slices: [Slice] = []
-        for record in pool where record.json["ports"]?.array ?? [] == ports {
-            let kept = (record.json["endpoints"]?.array ?? []).compactMap { old in
-                old["targetRef"]?["uid"]?.string.flatMap { waiting.removeValue(forKey: $0) }
+        for record in existing where record.json["ports"]?.array ?? [] == ports {
+            let kept = endpoints(of: record).compactMap { old in
+                uid(of: old).flatMap { waiting.removeValue(forKey: $0) }
             }
             if !kept.isEmpty {
                 slices.append(Slice(existing: record, ports: ports, endpoints: kept))
             }
         }
-        var rest = members.compactMap { waiting[$0.uid] }[...]
+        return Group(ports: ports, slices: slices, rest: members.compactMap { waiting[$0.uid] })
+    }
+
+    /// Fills the group's slices, then those of the pool, then new ones.
+    private static func place(_ group: Group, _ pool: inout [ObjectRecord]) -> [Slice] {
+        var (slices, rest) = (group.slices, group.rest[...])
         for index in slices.indices {
             let room = max(0, endpointsMax - slices[index].endpoints.count)
             slices[index].endpoints += rest.prefix(room)
             rest = rest.dropFirst(room)
         }
-        let used = Set(slices.compactMap { $0.existing?.key })
-        pool.removeAll { used.contains($0.key) }
         while !rest.isEmpty {
             let reused = pool.isEmpty ? nil : pool.removeFirst()
-            slices.append(
-                Slice(existing: reused, ports: ports, endpoints: Array(rest.prefix(endpointsMax))))
+            let endpoints = Array(rest.prefix(endpointsMax))
+            slices.append(Slice(existing: reused, ports: group.ports, endpoints: endpoints))
             rest = rest.dropFirst(endpointsMax)
         }
         return slices
