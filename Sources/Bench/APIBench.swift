@@ -118,7 +118,7 @@ package struct APIBench: Sendable {
             // What else the machine does changes this the least.
             table.append(
                 Figure(
-                    "    processor of the servers, each", .microseconds, ours.processor,
+                    "    CPU of the servers, each", .microseconds, ours.processor,
                     peer: theirs?.processor))
         }
     }
@@ -201,7 +201,7 @@ package struct APIBench: Sendable {
                     "    of the rate of one voter", .ratio, found[0].rate / found[1].rate,
                     bound: .atLeast(2.0 / 3)))
             table.append(
-                Figure("    processor of the servers, each", .microseconds, found[0].processor))
+                Figure("    CPU of the servers, each", .microseconds, found[0].processor))
         }
     }
 

@@ -27,7 +27,7 @@ package enum BenchHeader {
     private static var processor: String {
         let information = (try? text(of: "/proc/cpuinfo")) ?? ""
         let line = information.split(separator: "\n").first { $0.hasPrefix("model name") }
-        let name = line?.split(separator: ":").last.map(String.init) ?? "unknown processor"
+        let name = line?.split(separator: ":").last.map(String.init) ?? "unknown CPU"
         return name.trimmingCharacters(in: .whitespaces)
     }
 

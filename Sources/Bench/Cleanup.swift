@@ -48,7 +48,7 @@ package enum Cleanup {
             try FileManager.default.createDirectory(
                 atPath: path, withIntermediateDirectories: true)
         } catch {
-            throw BenchError("the folder \(path) cannot be made: \(error)")
+            throw BenchError("cannot create directory \(path): \(error)")
         }
         add(.folder(path)) { try? FileTree.remove(path) }
         return path

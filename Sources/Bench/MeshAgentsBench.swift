@@ -6,8 +6,8 @@ import HostSystem
 /// namespace.
 struct MeshAgentsBench {
     static let explanation = """
-        With real processes: in each network namespace an agent of the mesh (gossip and seal on a
-        UDP socket, no daemon around them) and Debian's Serf agent (LAN profile). Both of one
+        With real processes: in each network namespace a gossip agent (encrypted gossip on a
+        UDP socket, no daemon around it) and Debian's Serf agent (LAN profile). Both of one
         namespace are killed at once; the time runs until the logs of all others say so.
 
 

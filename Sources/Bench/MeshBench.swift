@@ -70,7 +70,7 @@ package struct MeshBench: Sendable {
                 MeshExperiments.detection(
                     machines: machines, kills: max(3, kills / 4), seed: seed,
                     configuration: .serf))
-            let name = "killed machine of \(machines) known to all"
+            let name = "killed node of \(machines) known to all"
             table.append(
                 Figure("\(name), median", .seconds, own.median(), peer: serf.median()))
             table.append(
@@ -94,7 +94,7 @@ package struct MeshBench: Sendable {
             async let serf = failures(machines, hours, knobs, .serf)
             table.append(
                 Figure(
-                    "false verdicts, \(machines) machines, \(hours) h", .count,
+                    "false positives, \(machines) nodes, \(hours) h", .count,
                     Double(await own), peer: Double(await serf), bound: .atMost(0)))
         }
         return table
@@ -134,7 +134,7 @@ package struct MeshBench: Sendable {
             var serf = rounds(.serf, updates / 2)
             table.append(
                 Figure(
-                    "rounds until \(machines) machines have an update, longest of \(updates)",
+                    "rounds until \(machines) nodes have an update, longest of \(updates)",
                     .count, own.percentile(100), peer: serf.percentile(100),
                     bound: .atMost(2 * Self.log2(machines))))
         }
@@ -164,7 +164,7 @@ package struct MeshBench: Sendable {
                 let what = updates == 0 ? "at rest" : "with \(updates) update/s"
                 table.append(
                     Figure(
-                        "sent by one machine of \(machines) in a second, \(what)", .bytes, own,
+                        "sent by one node of \(machines) in a second, \(what)", .bytes, own,
                         peer: bytes(.serf),
                         bound: updates == 1 ? growth.map { .atMost($0) } : nil))
             }

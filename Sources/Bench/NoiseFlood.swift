@@ -103,8 +103,8 @@ package struct NoiseFlood: Sendable {
         guard status == 0 else {
             close(descriptor)
             throw BenchError(
-                "\(target.address) is in no network that is attached to this machine; the flood "
-                    + "is for a mesh on this computer")
+                "\(target.address) is not on a directly attached network; the flood is only for a"
+                    + " cluster on this host")
         }
         return descriptor
     }

@@ -49,7 +49,7 @@ package struct ProbesBench: Sendable {
         table.append(Figure("    probes", .perSecond, busy.probes))
         table.append(
             Figure(
-                "    processor time of a probe", .microseconds,
+                "    CPU time of a probe", .microseconds,
                 (busy.processor - idle.processor) / busy.probes * 1_000_000))
         table.append(
             Figure(

@@ -51,9 +51,9 @@ package struct AdministrationClient: Sendable {
     package static func unreachable(_ socket: String, _ error: any Error) -> ShellError {
         let isForbidden = (error as? IOError)?.errnoCode == EACCES
         let hint =
-            isForbidden ? "run this command as root" : "is \"podmesh run\" running on this machine?"
+            isForbidden ? "run this command as root" : "is \"podmesh run\" running on this node?"
         return ShellError(
-            .unreachable, "reach the daemon at \(socket)",
+            .unreachable, "connect to the daemon at \(socket)",
             underlying: "\(HTTPClient.reason(of: error)); \(hint)")
     }
 

@@ -177,8 +177,8 @@ package struct ClusterJoin: Sendable {
                 method, path, headers: [("content-type", "application/json")], body: body)
         } catch {
             throw ShellError(
-                .unreachable, "reach \(host):\(port)",
-                underlying: "\(HTTPClient.reason(of: error)); does \"podmesh run\" run there?")
+                .unreachable, "connect to \(host):\(port)",
+                underlying: "\(HTTPClient.reason(of: error)); is \"podmesh run\" running there?")
         }
     }
 }

@@ -166,10 +166,10 @@ extension DaemonCore {
         case .issueToken(let issue): out.append(.issuePodToken(ticket, issue))
         case .respond(let response):
             let message = (try? JSON(parsing: response.body))?["message"]?.string
-            let error = StatusError(.notFound, message ?? "no token could be issued")
+            let error = StatusError(.notFound, message ?? "failed to issue a ServiceAccount token")
             stepKubelet(.token(ticket, .failure(error)), at: now)
         case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .ask:
-            let error = StatusError(.internalError, "no token could be issued")
+            let error = StatusError(.internalError, "failed to issue a ServiceAccount token")
             stepKubelet(.token(ticket, .failure(error)), at: now)
         }
     }

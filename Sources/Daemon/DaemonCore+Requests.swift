@@ -431,10 +431,10 @@ extension DaemonCore {
     }
 
     private static let overloaded = StatusError(
-        .tooManyRequests, "too many requests wait for the log; please try again later",
+        .tooManyRequests, "too many requests are waiting for the Raft log; please try again later",
         retryAfterSeconds: 1)
     private static let contended = StatusError(
-        .conflict, "the object was modified by others at each of several attempts")
+        .conflict, "the object was modified concurrently on every attempt; please try again")
     private static let timedOut = StatusError(
         .timeout, "Timeout: request did not complete within the allotted timeout; "
             + "the cluster may have no quorum")

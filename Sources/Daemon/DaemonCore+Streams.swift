@@ -43,7 +43,7 @@ extension DaemonCore {
             let tags = MeshTags(member.tags)
         else {
             let error = StatusError(
-                .serviceUnavailable, "the machine \"\(name)\" does not answer")
+                .serviceUnavailable, "node \"\(name)\" is not responding")
             out.append(.respond(ticket, .status(error)))
             return
         }

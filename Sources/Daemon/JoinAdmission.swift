@@ -17,14 +17,14 @@ extension DaemonCore {
         else {
             return StatusError(
                 .unauthorized,
-                "the join token is unknown; \"podmesh token create\" makes a new one")
+                "the join token is unknown; create a new one with \"podmesh token create\"")
         }
         if let expiration = Self.text(secret, "expiration") {
             guard let expiry = WallTime(rfc3339: expiration), wallTime < expiry else {
                 return StatusError(
                     .unauthorized,
-                    "the join token expired at \(expiration); \"podmesh token create\" makes a "
-                        + "new one")
+                    "the join token expired at \(expiration); create a new one with \"podmesh token"
+                        + " create\"")
             }
         }
         if let removedAt = identities.records[name]?.removedAt, identities.isRemoved(name) {
@@ -35,8 +35,8 @@ extension DaemonCore {
             else {
                 return StatusError(
                     .unauthorized,
-                    "\"\(name)\" was removed at \(removedAt.rfc3339), after this token was made; "
-                        + "\"podmesh token create\" makes a new one")
+                    "\"\(name)\" was removed at \(removedAt.rfc3339), after this token was created;"
+                        + " create a new one with \"podmesh token create\"")
             }
         }
         return identities.refusal(ofNewcomer: name, identityView)

@@ -14,7 +14,7 @@ import PKI
 /// Admission of newcomers, removal of machines, and the keyring.
 extension ClusterRoutes {
     static let noAuthority = StatusError(
-        .serviceUnavailable, "the cluster's authority is not in the store yet",
+        .serviceUnavailable, "the cluster CA is not in the store yet",
         retryAfterSeconds: 1)
 
     // MARK: Join
@@ -26,7 +26,7 @@ extension ClusterRoutes {
     ) throws {
         guard let request = JoinRequest(reading: body),
             let name = MachineName(request.name), IPv4Address(request.address) != nil
-        else { throw StatusError(.badRequest, "the join request cannot be read") }
+        else { throw StatusError(.badRequest, "malformed join request") }
         let refusal = shell.core.refusal(ofNewcomer: name, tokenID: request.tokenID) {
             Self.isEqualInConstantTime($0, request.tokenSecret)
         }
@@ -43,7 +43,7 @@ extension ClusterRoutes {
                 serial: shell.core.identities.nextSerial(of: name, at: now), by: issuing.secrets,
                 id: issuing.entry.id, configuration: configuration, at: now)
         } catch {
-            throw StatusError(.badRequest, "the machine cannot be certified: \(error)")
+            throw StatusError(.badRequest, "failed to issue the node's certificates: \(error)")
         }
         let change = IdentityRequest.admit(
             name, certificate.certified, vaultKey: request.vaultKey, boxes: boxes,
@@ -98,7 +98,7 @@ extension ClusterRoutes {
         _ reply: @escaping Reply
     ) throws {
         guard let name = MachineName(text) else {
-            throw StatusError(.badRequest, "\"\(text)\" is no machine's name")
+            throw StatusError(.badRequest, "\"\(text)\" is not a valid node name")
         }
         submit(.remove(name, evenIfAlive: query == "alive=true"), to: shell, reply) { shell in
             shell.logger.info("removed \(name) from the cluster")
@@ -132,7 +132,7 @@ extension ClusterRoutes {
         let fresh = try AuthoritySecrets.create(
             for: recipients, previous: issuing.secrets, at: .now)
         submit(.rotate(fresh.entry, keepOld: .seconds(seconds)), to: shell, reply) { shell in
-            shell.logger.info("new authority \(fresh.entry.id)")
+            shell.logger.info("created CA \(fresh.entry.id)")
             return try keyring(of: shell)
         }
     }

@@ -48,8 +48,8 @@ package struct DaemonRunner: Sendable {
         guard identity.machine == configuration.name.text else {
             throw ShellError(
                 .wrongOwner, "run as \(configuration.name)",
-                underlying: "\(configuration.dataDirectory) belongs to the machine "
-                    + "\(identity.machine); correct \"name\" or \"dataDirectory\"")
+                underlying: "\(configuration.dataDirectory) belongs to node \(identity.machine);"
+                    + " correct \"name\" or \"dataDirectory\"")
         }
         do {
             try await start(identity, in: directory, logger)
@@ -119,14 +119,14 @@ package struct DaemonRunner: Sendable {
             let vaultKey = GossipIdentity(secretKey: identity.vaultKey)
         else {
             throw ShellError(
-                .identity, "read the machine's keys",
-                underlying: "the identity file is damaged; run \"podmesh forget\" and join again")
+                .identity, "read the node's keys",
+                underlying: "the identity file is corrupt; run \"podmesh forget\" and join again")
         }
         if sealer.certificate.expiry < WallTime.now.seconds {
             logger.warning(
                 """
-                this machine's certificates have expired: if the others refuse it, remove it there \
-                ("podmesh members remove"), then run "podmesh forget" and "podmesh join" here
+                this node's certificates have expired: if its peers reject it, run "podmesh \
+                members remove" on another node, then "podmesh forget" and "podmesh join" here
                 """)
         }
         var settings = DaemonConfiguration(
@@ -244,7 +244,9 @@ package struct DaemonRunner: Sendable {
             _ = try await server.listen(address: "0.0.0.0", port: port)
         } catch {
             logger.warning(
-                "the kubelet's port could not be opened; its pages are behind the API alone",
+                """
+                cannot listen on the kubelet port; its endpoints are available only through the API
+                """,
                 metadata: ["port": "\(port)", "error": "\(error)"])
         }
     }
@@ -342,7 +344,7 @@ package struct DaemonRunner: Sendable {
             guard number != 0 else { break }
             shell.logger.info("stopping", metadata: ["signal": "\(number)"])
             guard await MachinePower.isGoingOff(number) else { break }
-            shell.logger.info("the machine is going off: its pods end first")
+            shell.logger.info("node is shutting down: terminating its Pods")
             await shell.endPods(
                 within: .seconds(Int64(configuration.kubelet.shutdownGracePeriodSeconds)),
                 criticalGrace: .seconds(
@@ -360,15 +362,15 @@ package struct DaemonRunner: Sendable {
         if await shell.isRemoved {
             return ShellError(
                 .identity, "run as \(configuration.name)",
-                underlying: "this machine was removed from the cluster; to let it come back, "
-                    + "run \"podmesh forget\" here, make a token with \"podmesh token create\" on "
-                    + "a machine of the cluster, and run \"podmesh join\"")
+                underlying: "this node was removed from the cluster; to rejoin, run \"podmesh"
+                    + " forget\" here, \"podmesh token create\" on another node, and then"
+                    + " \"podmesh join\" here")
         }
         guard let record = await shell.nameConflict else { return nil }
         return ShellError(
-            .nameTaken, "be \(record.name) in the mesh",
-            underlying: "a live machine at \(record.address) had this name first; if this one was "
-                + "copied from it, run \"podmesh forget\" and join under another \"name\"")
+            .nameTaken, "join gossip as \(record.name)",
+            underlying: "a live node at \(record.address) already has this name; if this node is a"
+                + " clone of it, run \"podmesh forget\" and join under another \"name\"")
     }
 
     private func reportingPort<Value>(
@@ -378,15 +380,16 @@ package struct DaemonRunner: Sendable {
             return try await bind()
         } catch let error as IOError where error.errnoCode == EADDRINUSE {
             throw ShellError(
-                .addressInUse, "listen on port \(port) (\(field) of the configuration)",
-                underlying: "another program uses it; stop it or choose another port")
+                .addressInUse, "listen on port \(port) (\(field) in the configuration)",
+                underlying:
+                    "the port is in use; stop the program that uses it or choose another port")
         } catch let error as IOError where error.errnoCode == EADDRNOTAVAIL {
             throw ShellError(
-                .badRequest, "listen at \(configuration.address) (address of the configuration)",
-                underlying: "no interface of this machine has this address; correct it")
+                .badRequest, "listen on \(configuration.address) (address in the configuration)",
+                underlying: "no network interface of this node has this address; correct it")
         } catch {
             throw ShellError(
-                .other, "listen on port \(port) (\(field) of the configuration)",
+                .other, "listen on port \(port) (\(field) in the configuration)",
                 underlying: HTTPClient.reason(of: error))
         }
     }

@@ -33,7 +33,7 @@ extension DaemonShell {
         case .sendState(let name, let address, let payload):
             links?.send([PeerFrame.stateKind] + payload, of: .state, to: name, at: address)
         case .memberForgotten(let name):
-            logger.info("member \(name) is forgotten")
+            logger.info("member \(name) was dropped from the member list")
             noteMembers()
         case .nameConflict(let record):
             nameConflict = record
@@ -136,8 +136,8 @@ extension DaemonShell {
         log.save(metadata, encoding: store) { [self] result in
             // The log cannot be cut before one is written.
             didWork(
-                "write a snapshot; make room, or this machine will take no more writes until its "
-                    + "daemon is started again", result, else: .snapshotFailed(metadata)
+                "write a snapshot; free disk space, or this node will accept no more writes until"
+                    + " its daemon is restarted", result, else: .snapshotFailed(metadata)
             ) {
                 .snapshotSaved(metadata)
             }
@@ -184,8 +184,7 @@ extension DaemonShell {
             // vote and no acknowledgement leaves until it is started on a disk that works.
             logger.critical(
                 """
-                the log cannot be written; make room or repair the disk, then start this daemon \
-                again
+                cannot write the WAL; free disk space or repair the disk, then restart the daemon
                 """, metadata: ["error": "\(error)"])
             deliver(.persistFailed)
         }

@@ -42,7 +42,7 @@ extension DaemonShell {
         if let keyring = update.keyring { adopt(keyring) }
         if core.isRemoved, !isRemoved {
             isRemoved = true
-            logger.critical("this machine was removed from the cluster")
+            logger.critical("this node was removed from the cluster")
             onExpelled?()
         }
     }
@@ -82,7 +82,7 @@ extension DaemonShell {
                 })
         } catch {
             logger.error(
-                "service account tokens cannot be checked", metadata: ["error": "\(error)"])
+                "cannot verify ServiceAccount tokens", metadata: ["error": "\(error)"])
         }
     }
 
@@ -97,7 +97,7 @@ extension DaemonShell {
         do {
             try trust.use(identity)
         } catch {
-            logger.error("the certificates cannot be used", metadata: ["error": "\(error)"])
+            logger.error("cannot load the node's certificates", metadata: ["error": "\(error)"])
         }
     }
 
@@ -108,7 +108,7 @@ extension DaemonShell {
     func renewCertificates(_ reason: IdentityBook.RenewalReason) {
         let name = core.configuration.name
         guard let issuing else {
-            logger.warning("certificates cannot be renewed: the authority's keys are not here")
+            logger.warning("cannot renew certificates: this node does not have the CA keys")
             return
         }
         let key = MachineKey()
@@ -122,7 +122,7 @@ extension DaemonShell {
                 serial: core.identities.nextSerial(of: name, at: .now), by: issuing.secrets,
                 id: issuing.entry.id, configuration: configuration, at: .now)
         } catch {
-            logger.error("certificates cannot be renewed", metadata: ["error": "\(error)"])
+            logger.error("cannot renew certificates", metadata: ["error": "\(error)"])
             return
         }
         request(.renew(certificate.certified)) { shell, error in
@@ -180,10 +180,11 @@ extension DaemonShell {
             switch result {
             case .success:
                 succeeded = true
-                logger.info("sealed the log anew", metadata: ["key": "\(keys.current?.name ?? "")"])
+                logger.info(
+                    "re-encrypted the WAL", metadata: ["key": "\(keys.current?.name ?? "")"])
             case .failure(let error):
                 succeeded = false
-                logger.error("the log was not sealed anew", metadata: ["error": "\(error)"])
+                logger.error("failed to re-encrypt the WAL", metadata: ["error": "\(error)"])
             }
             eventLoop.execute {
                 self.assumeIsolated { $0.perform($0.keyRotation.finishStep(succeeded: succeeded)) }
@@ -204,7 +205,7 @@ extension DaemonShell {
                 try identityDirectory.write(contents)
                 isSaved = true
             } catch {
-                logger.error("the identity cannot be written", metadata: ["error": "\(error)"])
+                logger.error("cannot write the node's identity", metadata: ["error": "\(error)"])
                 isSaved = false
             }
             if let then { eventLoop.execute { self.assumeIsolated { then($0, isSaved) } } }

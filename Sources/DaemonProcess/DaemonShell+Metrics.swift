@@ -9,7 +9,7 @@ import NodeMetrics
 import Raft
 import Store
 
-/// The numbers of this machine for Prometheus. `docs/operations.md` lists them.
+/// The numbers of this machine for Prometheus. `docs/reference/metrics.md` lists them.
 extension DaemonShell {
     func serveMetrics(_ ticket: Ticket, _ page: MetricsPage) {
         let client = exchanges.removeValue(forKey: ticket)
@@ -55,7 +55,7 @@ extension DaemonShell {
         let reading = waiting.count { [.GET, .HEAD].contains($0.request.head.method) }
         text.add(
             .gauge, "apiserver_current_inflight_requests",
-            "[STABLE] Requests under way, watches and streams aside, per request kind.",
+            "[STABLE] Requests in flight, excluding watches and streams, per request kind.",
             [
                 ([("request_kind", "mutating")], "\(waiting.count - reading)"),
                 ([("request_kind", "readOnly")], "\(reading)"),
@@ -92,7 +92,7 @@ extension DaemonShell {
         let members = core.gossip.sortedMembers
         let statuses: [GossipMember.Status] = [.alive, .suspect, .failed, .left]
         text.add(
-            .gauge, "podmesh_gossip_members", "Machines of the mesh by status.",
+            .gauge, "podmesh_gossip_members", "Gossip members by status.",
             statuses.map { status in
                 ([("status", "\(status)")], "\(members.count { $0.status == status })")
             })
@@ -100,7 +100,7 @@ extension DaemonShell {
             .gauge, "podmesh_gossip_local_health",
             "Lifeguard's local health score; zero is healthy.", core.gossip.healthScore)
         text.add(
-            .gauge, "podmesh_gossip_incarnation", "This machine's incarnation.",
+            .gauge, "podmesh_gossip_incarnation", "This node's gossip incarnation number.",
             core.gossip.local.incarnation)
         let peers = members.map(\.name).filter { $0 != core.configuration.name }
         let traffic = peers.map { ($0, sealer.traffic(of: $0)) }
@@ -109,29 +109,29 @@ extension DaemonShell {
         }
         text.add(
             .counter, "podmesh_gossip_peer_received_bytes_total",
-            "Bytes of sealed datagrams of a peer that opened.", perPeer(\.bytesIn))
+            "Bytes of authenticated gossip datagrams received, by peer.", perPeer(\.bytesIn))
         text.add(
             .counter, "podmesh_gossip_peer_received_datagrams_total",
-            "Datagrams of a peer that opened.", perPeer(\.datagramsIn))
+            "Authenticated gossip datagrams received, by peer.", perPeer(\.datagramsIn))
         text.add(
             .counter, "podmesh_gossip_peer_sent_bytes_total",
-            "Bytes of sealed datagrams to a peer.", perPeer(\.bytesOut))
+            "Bytes of gossip datagrams sent, by peer.", perPeer(\.bytesOut))
         text.add(
-            .counter, "podmesh_gossip_peer_sent_datagrams_total", "Datagrams to a peer.",
+            .counter, "podmesh_gossip_peer_sent_datagrams_total", "Gossip datagrams sent, by peer.",
             perPeer(\.datagramsOut))
     }
 
     private func addDatagrams(to text: inout MetricsText) {
         let counters = sealer.counters
         text.add(
-            .counter, "podmesh_gossip_datagrams_sealed_total", "Datagrams sealed for peers.",
+            .counter, "podmesh_gossip_datagrams_sealed_total", "Gossip datagrams encrypted.",
             counters.sealed)
         text.add(
-            .counter, "podmesh_gossip_datagrams_opened_total", "Datagrams that opened.",
+            .counter, "podmesh_gossip_datagrams_opened_total", "Gossip datagrams decrypted.",
             counters.opened)
         text.add(
             .counter, "podmesh_gossip_received_bytes_total",
-            "Bytes of all datagrams that arrived.", counters.receivedBytes)
+            "Bytes of all gossip datagrams received.", counters.receivedBytes)
         let dropped = [
             ("malformed", counters.malformed), ("misdirected", counters.misdirected),
             ("unknown_sender", counters.unknownSender),
@@ -140,70 +140,71 @@ extension DaemonShell {
         ]
         text.add(
             .counter, "podmesh_gossip_datagrams_dropped_total",
-            "Datagrams dropped without an answer, by reason.",
+            "Gossip datagrams dropped, by reason.",
             dropped.map { ([("reason", $0.0)], "\($0.1)") })
     }
 
     private func addRaft(to text: inout MetricsText) {
         let raft = core.raft
         text.add(
-            .gauge, "podmesh_raft_is_leader", "Whether this machine leads the log.",
+            .gauge, "podmesh_raft_is_leader", "Whether this node is the Raft leader.",
             raft.role == .leader ? 1 : 0)
         text.add(
-            .gauge, "podmesh_raft_has_leader", "Whether this machine knows a leader.",
+            .gauge, "podmesh_raft_has_leader", "Whether this node knows a Raft leader.",
             raft.leader == nil ? 0 : 1)
         text.add(.gauge, "podmesh_raft_term", "The current term.", raft.term)
         text.add(.gauge, "podmesh_raft_commit_index", "The commit index.", raft.commitIndex)
         text.add(.gauge, "podmesh_raft_applied_index", "The applied index.", raft.appliedIndex)
-        text.add(.gauge, "podmesh_raft_last_index", "The last index of the log.", raft.lastIndex)
         text.add(
-            .gauge, "podmesh_raft_members", "Machines of the log by role.",
+            .gauge, "podmesh_raft_last_index", "The last index of the Raft log.", raft.lastIndex)
+        text.add(
+            .gauge, "podmesh_raft_members", "Raft members by role.",
             [
                 ([("role", "voter")], "\(raft.membership.voters.count)"),
                 ([("role", "learner")], "\(raft.membership.learners.count)"),
             ])
         text.add(
-            .gauge, "podmesh_disk_syncs_pending", "Writes of the log that are not durable yet.",
+            .gauge, "podmesh_disk_syncs_pending", "WAL writes that are not durable yet.",
             metrics.syncing.count)
         text.add(
-            .counter, "podmesh_disk_records_synced_total", "Records of the log made durable.",
+            .counter, "podmesh_disk_records_synced_total", "WAL records synced to disk.",
             metrics.syncedRecords)
         text.add(
             "podmesh_disk_sync_duration_seconds",
-            "From handing records to the disk to their being durable.", metrics.syncDurations)
+            "WAL write latency in seconds, including the sync.", metrics.syncDurations)
     }
 
     private func addStore(to text: inout MetricsText) {
         text.add(
-            .gauge, "podmesh_store_revision", "The Store's revision.",
+            .gauge, "podmesh_store_revision", "The current revision of the store.",
             core.store.revision.number)
         text.add(
-            .gauge, "podmesh_store_objects", "Documents in the Store.", core.store.snapshot.count)
+            .gauge, "podmesh_store_objects", "Objects in the store.", core.store.snapshot.count)
     }
 
     private func addRequests(to text: inout MetricsText) {
         let counts = meter.counts
         text.add(
-            .counter, "podmesh_api_requests_total", "Requests answered, by method and code.",
+            .counter, "podmesh_api_requests_total", "Completed requests, by method and code.",
             counts.answers.sorted { $0.key < $1.key }.map { answer, count in
                 ([("method", answer.method), ("code", "\(answer.code)")], "\(count)")
             })
         text.add(
             "podmesh_api_request_duration_seconds",
-            "From a request's arrival to its answer, without watches and streams.",
+            "Request latency in seconds, excluding watches and streams.",
             counts.durations)
         text.add(
-            .gauge, "podmesh_api_requests_open", "Requests, watches and streams under way.",
+            .gauge, "podmesh_api_requests_open", "Open requests, watches and streams.",
             exchanges.count + watches.count)
     }
 
     private func addAudit(to text: inout MetricsText) {
         guard let (written, lost) = auditor?.counts else { return }
         text.add(
-            .counter, "podmesh_audit_events_total", "Events handed to the audit log.", written)
+            .counter, "podmesh_audit_events_total", "Events sent to the audit log.", written)
         text.add(
             .counter, "podmesh_audit_events_lost_total",
-            "Events that the audit log could not take.", lost)
+            "Audit events dropped.", lost)
     }
 
     private func addIdentities(to text: inout MetricsText) {
@@ -212,11 +213,11 @@ extension DaemonShell {
             .gauge, "podmesh_keyring_generation", "The generation of the keyring.",
             book.keyring?.generation ?? 0)
         text.add(
-            .gauge, "podmesh_keyring_authorities", "Trusted authorities.",
+            .gauge, "podmesh_keyring_authorities", "Number of trusted CAs.",
             book.keyring?.authorities.count ?? 0)
         text.add(
             .gauge, "podmesh_certificate_expiration_timestamp_seconds",
-            "When a machine's certificates expire, in seconds since 1970.",
+            "Expiry of each node's certificates, in seconds since the Unix epoch.",
             book.names.compactMap { name in
                 guard let record = book.records[name], !record.isRemoved else { return nil }
                 return ([("machine", name.text)], "\(record.certified.expiry.seconds)")

@@ -66,7 +66,9 @@ extension DaemonShell {
         } catch let refusal as SigningRefusal {
             deliver(.signed(ticket, .failure(refusal)))
         } catch {
-            logger.error("cannot sign for a controller", metadata: ["error": "\(error)"])
+            logger.error(
+                "cannot sign a certificate or token for a controller",
+                metadata: ["error": "\(error)"])
         }
     }
 }

@@ -6,7 +6,7 @@ import Gossip
 import JSON
 import PKI
 
-/// What `podmesh keyring --output json` shows; `docs/operations.md` documents its members. Private
+/// What `podmesh keyring --output json` shows; `docs/reference/cli.md` lists its members. Private
 /// keys and vaults stay out of it.
 struct KeyringReport {
     let core: DaemonCore

@@ -5,7 +5,7 @@ import JSON
 import Raft
 
 /// What `podmesh members --output json` shows: a list of objects whose members
-/// `docs/operations.md` documents. Members may be added; none changes its meaning.
+/// `docs/reference/cli.md` documents. Members may be added; none changes its meaning.
 struct MembersReport {
     let core: DaemonCore
     let now: Instant

@@ -35,7 +35,7 @@ final class SnapshotExport: Sendable {
         guard mayBegin else {
             exchange.refuse(
                 StatusError(
-                    .tooManyRequests, "another snapshot is being saved from this machine",
+                    .tooManyRequests, "another snapshot is being saved from this node",
                     retryAfterSeconds: 5))
             return
         }

@@ -30,8 +30,8 @@ package final class DataDirectory {
             guard owner == clusterID else {
                 throw ShellError(
                     .wrongOwner, "open \(path)",
-                    underlying: "it belongs to cluster \(owner), not \(clusterID). Give the daemon"
-                        + " another folder, or move this one away when its data is not needed.")
+                    underlying: "it belongs to cluster \(owner), not \(clusterID). Set another"
+                        + " dataDirectory, or move this one away if its data is not needed.")
             }
         } else {
             try Folder.replace(
@@ -46,8 +46,8 @@ package final class DataDirectory {
             guard errno == EWOULDBLOCK else { throw .system("lock \(path)") }
             throw ShellError(
                 .wrongOwner, "open \(path)",
-                underlying: "another podmesh daemon runs on this folder. Stop it, or give this one"
-                    + " a folder of its own.")
+                underlying: "another podmesh daemon is using this data directory. Stop it, or set"
+                    + " another dataDirectory.")
         }
         return lock
     }
@@ -88,8 +88,8 @@ package final class DataDirectory {
         else {
             throw ShellError(
                 .corrupt, "read \(file)",
-                underlying: "it holds no cluster's name. Put back the one line that `podmesh"
-                    + " status` shows on another machine of the cluster.")
+                underlying: "it contains no cluster ID. Restore its single line from the cluster ID"
+                    + " that `podmesh status` shows on another node.")
         }
         return String(text.dropLast())
     }

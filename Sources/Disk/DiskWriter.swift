@@ -64,9 +64,9 @@ package final class DiskWriter: Sendable {
             }
             if queue.bytes > waitingBytesMax, queue.failure == nil {
                 queue.failure = ShellError(
-                    .other, "write the log",
-                    underlying: "more than \(waitingBytesMax) bytes wait; the device is too slow"
-                        + " or hangs. See the kernel log, then start the daemon again.")
+                    .other, "write the WAL",
+                    underlying: "more than \(waitingBytesMax) bytes are pending; the disk is too"
+                        + " slow or stalled. Check the kernel log, then restart the daemon.")
             }
             if queue.failure != nil {
                 // Nothing is written any more; only whom to answer is kept.

@@ -41,7 +41,7 @@ package struct KeyEnvelope: Sendable, Equatable {
         for (name, publicKey) in recipients.machines {
             guard let box = key.box(for: publicKey) else {
                 throw ShellError(
-                    .identity, "seal for \(name)", underlying: "its vault key is damaged")
+                    .identity, "encrypt for node \(name)", underlying: "its public key is invalid")
             }
             slots.append(.machine(name, box: box))
         }
@@ -54,7 +54,8 @@ package struct KeyEnvelope: Sendable, Equatable {
     private static func key(of passphrase: String, salt: [UInt8]) throws(ShellError) -> SealingKey {
         guard let key = SealingKey(passphrase: Array(passphrase.utf8), salt: salt) else {
             throw ShellError(
-                .other, "make a key of the passphrase", underlying: "it takes 256 MiB of memory")
+                .other, "derive a key from the passphrase",
+                underlying: "this needs 256 MiB of memory")
         }
         return key
     }
@@ -100,11 +101,11 @@ package struct KeyEnvelope: Sendable, Equatable {
         if case .storage(let id, _)? = slots.first {
             return opener.storage.refusal("read the snapshot", path, sealedWith: id)
         }
-        let isWrong = opener.passphrase != nil ? "; the passphrase that was given is another" : ""
+        let isWrong = opener.passphrase != nil ? "; the given passphrase is wrong" : ""
         return ShellError(
             .identity, "read the snapshot",
-            underlying: "\(path) is sealed for \(audience)\(isWrong). Give the data folder of one"
-                + " of these machines with --identity"
+            underlying: "\(path) is encrypted for \(audience)\(isWrong). Pass the data directory of"
+                + " one of these nodes with --identity"
                 + (hasPassphrase ? ", or the passphrase with --passphrase-file." : "."))
     }
 
@@ -120,9 +121,9 @@ package struct KeyEnvelope: Sendable, Equatable {
         var parts: [String] = []
         if names.count > 8 {
             let some = names.prefix(8).joined(separator: ", ")
-            parts.append("the machines \(some) and \(names.count - 8) more")
+            parts.append("nodes \(some) and \(names.count - 8) more")
         } else if !names.isEmpty {
-            parts.append("the machines \(names.joined(separator: ", "))")
+            parts.append("nodes \(names.joined(separator: ", "))")
         }
         if hasPassphrase { parts.append("a passphrase") }
         return parts.joined(separator: " and ")

@@ -54,8 +54,8 @@ package final class LogDirectory: Sendable {
         let (log, records) = try WriteAheadLog.open(directory: directory.logPath, keys: keys)
         guard records.isEmpty else {
             throw ShellError(
-                .wrongOwner, "make a log in \(path)",
-                underlying: "the folder has one already; remove it when its data is not needed")
+                .wrongOwner, "create a WAL in \(path)",
+                underlying: "the directory already has one; remove it if its data is not needed")
         }
         if let voter {
             log.append(RaftRestoredState.bootstrapRecords(voter: voter).map { $0.encoded() })
@@ -101,9 +101,9 @@ package final class LogDirectory: Sendable {
                 restored: restored, store: store)
         } catch {
             throw ShellError(
-                .corrupt, "read the log in \(path)",
-                underlying: "\(error). Restore the folder from a copy, or remove it and let the "
-                    + "machine join again")
+                .corrupt, "read the WAL in \(path)",
+                underlying: "\(error). Restore the directory from a copy, or run \"podmesh forget\""
+                    + " and join again")
         }
     }
 
@@ -163,7 +163,7 @@ package final class LogDirectory: Sendable {
             guard try received.raftMetadata() == metadata else {
                 throw ShellError(
                     .corrupt, "install a snapshot",
-                    underlying: "the leader sent another one than it announced")
+                    underlying: "the snapshot that the leader sent is not the one it announced")
             }
             let store = try received.loadStore()
             try snapshots.installIncoming()

@@ -38,7 +38,7 @@ struct LogMarker: Equatable {
             let offset = (try? reader.readInteger(UInt64.self)).flatMap(Int.init(exactly:)),
             let checksum = try? reader.readInteger(UInt32.self), reader.isAtEnd,
             checksum == CRC32C.checksum(bytes.dropLast(4))
-        else { throw WriteAheadLog.damaged(path, at: 0, "it cannot tell which segment is newest") }
+        else { throw WriteAheadLog.damaged(path, at: 0, "it does not identify the newest segment") }
         return LogMarker(number: number, salt: salt, offset: offset)
     }
 }

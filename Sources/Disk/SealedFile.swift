@@ -142,7 +142,7 @@ package final class SealedFileReader {
         chunkCount = (fileSize - start + sealedChunk - 1) / sealedChunk
         size = fileSize - start - chunkCount * SealingKey.tagBytes
         guard chunkCount > 0, size >= (chunkCount - 1) * SealedFile.chunkBytes else {
-            throw SnapshotReader.damaged(path, at: fileSize, "it ends too early")
+            throw SnapshotReader.damaged(path, at: fileSize, "it is truncated")
         }
         key = try envelope.open(with: opener, path)
         self.envelope = envelope
@@ -183,7 +183,8 @@ package final class SealedFileReader {
             let sealed = try file.read(from: position, countMax: sealedChunk)
             let isLast = number == chunkCount - 1
             guard let chunk = SealedFile.open(sealed, number, isLast: isLast, key) else {
-                throw SnapshotReader.damaged(path, at: position, "what is sealed there was changed")
+                throw SnapshotReader.damaged(
+                    path, at: position, "decryption failed because the contents were modified")
             }
             let first = number * SealedFile.chunkBytes
             bytes += chunk[max(0, offset - first)..<min(chunk.count, end - first)]

@@ -121,7 +121,8 @@ package final class SnapshotFile {
         guard let (file, size) = incoming, size == offset else {
             throw ShellError(
                 .other, "write \(incomingPath)",
-                underlying: "a piece for byte \(offset) came after \(incoming?.size ?? 0) bytes")
+                underlying:
+                    "received a chunk for offset \(offset) after \(incoming?.size ?? 0) bytes")
         }
         do throws(ShellError) {
             try file.write(bytes)

@@ -51,7 +51,7 @@ package final class SnapshotReader: Sendable {
         let file = try SealedFileReader(opening: path, opener)
         let size = file.size
         guard try file.read(countMax: Self.magic.count) == Self.magic else {
-            throw Self.damaged(path, at: 0, "it does not begin as a snapshot does")
+            throw Self.damaged(path, at: 0, "not a snapshot file")
         }
         var frames: [Frame] = []
         var offset = Self.magic.count
@@ -60,20 +60,20 @@ package final class SnapshotReader: Sendable {
             offset = frame.offset + frame.length
             frames.append(frame)
             guard offset <= size else {
-                throw Self.damaged(path, at: size, "it ends before its last frame does")
+                throw Self.damaged(path, at: size, "the last frame is truncated")
             }
             guard (frame.kind == .head) == (frames.count == 1) else {
-                throw Self.damaged(path, at: frame.offset, "a frame stands in the wrong place")
+                throw Self.damaged(path, at: frame.offset, "a frame is out of order")
             }
         }
         guard offset == size else {
-            throw Self.damaged(path, at: offset, "bytes follow its end")
+            throw Self.damaged(path, at: offset, "trailing bytes after the last frame")
         }
         let head = try Self.bytes(of: frames[0], in: file, path)
         var reader = ByteReader(head)
         guard let savedAt = try? reader.readInteger(UInt64.self),
             let metadata = try? reader.readRaw(reader.remaining)
-        else { throw Self.damaged(path, at: frames[0].offset, "its head is too short") }
+        else { throw Self.damaged(path, at: frames[0].offset, "the header is too short") }
         // The end has no bytes, but its checksum tells that it is the end of this very file.
         _ = try Self.bytes(of: frames[frames.count - 1], in: file, path)
         self.path = path
@@ -115,7 +115,7 @@ package final class SnapshotReader: Sendable {
     /// Says where a block that the caller could not read stands.
     package func unreadable(_ index: Int?, _ error: DecodeError) -> ShellError {
         let offset = index.map { blocks[$0].offset } ?? 0
-        return Self.damaged(path, at: offset, "\(error) of the block there")
+        return Self.damaged(path, at: offset, "\(error) of the block")
     }
 
     static func checksum(
@@ -135,7 +135,7 @@ package final class SnapshotReader: Sendable {
         guard let length = try? reader.readInteger(UInt32.self), length <= UInt32(frameBytesMax),
             let byte = try? reader.readByte(), let kind = FrameKind(rawValue: byte),
             let checksum = try? reader.readInteger(UInt32.self)
-        else { throw damaged(path, at: offset, "no frame begins there") }
+        else { throw damaged(path, at: offset, "invalid frame header") }
         return Frame(
             kind: kind, number: number, offset: offset + frameHeadSize, length: Int(length),
             checksum: checksum)
@@ -147,15 +147,15 @@ package final class SnapshotReader: Sendable {
         let bytes = try file.read(from: frame.offset, countMax: frame.length)
         guard bytes.count == frame.length,
             checksum(of: bytes[...], number: frame.number, kind: frame.kind) == frame.checksum
-        else { throw damaged(path, at: frame.offset, "the checksum of a frame is wrong") }
+        else { throw damaged(path, at: frame.offset, "frame checksum mismatch") }
         return bytes
     }
 
     static func damaged(_ path: String, at offset: Int, _ why: String) -> ShellError {
         ShellError(
             .corrupt, "read the snapshot",
-            underlying: "\(path) is no longer what was written: \(why), at byte \(offset). If it"
-                + " is a machine's own, keep the folder for inspection, move it away, and join the"
-                + " machine anew; the other voters hold the data. If it is a backup, use another.")
+            underlying: "\(path) is corrupt at byte \(offset): \(why). If it is this node's own"
+                + " snapshot, run \"podmesh forget\", which keeps the files for inspection, and"
+                + " join again; the other voters have the data. If it is a backup, use another.")
     }
 }

@@ -56,9 +56,9 @@ package struct StorageKeys: Codable, Sendable, Equatable {
             ? "no such key" : "only " + entries.map(\.name).joined(separator: ", ")
         return ShellError(
             .identity, operation,
-            underlying: "\(path) is sealed with the storage key \(Self.name(of: id)), and this"
-                + " machine's identity holds \(held). Put back the identity/ folder that belongs"
-                + " to this data folder. If it is lost, so is what the folder holds: move it away"
-                + " and join the machine anew.")
+            underlying: "\(path) is encrypted with storage key \(Self.name(of: id)), but this"
+                + " node's identity has \(held). Put back the identity/ directory that belongs to"
+                + " this data directory. If it is lost, the data cannot be decrypted: run"
+                + " \"podmesh forget\" and join again.")
     }
 }

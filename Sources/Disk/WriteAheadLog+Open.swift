@@ -37,8 +37,8 @@ extension WriteAheadLog {
         }
         guard let marker else {
             throw damaged(
-                "\(directory)/\(LogMarker.name)", at: 0, "the file is missing, so nothing tells"
-                    + " which segment is the newest")
+                "\(directory)/\(LogMarker.name)", at: 0,
+                "the file is missing, so the newest segment is unknown")
         }
         guard newest >= marker.number else { throw missing(marker.number, in: directory) }
         let (chain, records) = try readRecords(
@@ -82,7 +82,7 @@ extension WriteAheadLog {
             if segment.keyID != 0 {
                 segment.key = keys[segment.keyID]
                 guard segment.key != nil else {
-                    throw keys.refusal("read the log", path, sealedWith: segment.keyID)
+                    throw keys.refusal("read the WAL", path, sealedWith: segment.keyID)
                 }
                 chain.pieces[index].segment = segment
             }
@@ -93,7 +93,7 @@ extension WriteAheadLog {
             guard segment.salt == marker.salt, chain.end.offset >= marker.offset else {
                 throw damaged(
                     path, at: chain.end.offset,
-                    "frames up to byte \(marker.offset) were written once")
+                    "frames that were written up to byte \(marker.offset) are missing")
             }
         }
         return (chain, records)
@@ -125,7 +125,7 @@ extension WriteAheadLog {
             if let later = pieces.last?.segment, later.previousSalt != piece.segment.salt {
                 throw damaged(
                     "\(directory)/\(LogSegment.name(number))", at: 0,
-                    "the next segment was written behind another one of that number")
+                    "the next segment follows a different segment with this number")
             }
             pieces.append(piece)
             if piece.segment.isBase { return pieces.reversed() }
@@ -177,11 +177,11 @@ extension WriteAheadLog {
         let bytes = try File(opening: path, O_RDONLY).read()
         // Headers are durable before a segment has its name, so a crash never leaves half of one.
         guard let segment = LogSegment(header: bytes), segment.number == number else {
-            throw damaged(path, at: 0, "the header is no longer what was written")
+            throw damaged(path, at: 0, "invalid segment header")
         }
         guard bytes.count >= segment.allocated else {
             throw damaged(
-                path, at: bytes.count, "the file was cut there; it had \(segment.allocated) bytes")
+                path, at: bytes.count, "the file is truncated; it had \(segment.allocated) bytes")
         }
         return (segment, bytes)
     }
@@ -205,35 +205,35 @@ extension WriteAheadLog {
             case .badHead: frameEnd = nil
             case .unopened:
                 throw damaged(
-                    path, at: offset, "its storage key does not open what was written there")
+                    path, at: offset, "the record cannot be decrypted with its storage key")
             }
             // A segment is full before the next one is made, so zeros behind its frames are a loss.
             guard isLast else {
                 throw damaged(path, at: offset, "later segments follow")
             }
             if let good = segment.findGoodFrame(bytes, behind: offset) {
-                throw damaged(path, at: offset, "good records follow at byte \(good)")
+                throw damaged(path, at: offset, "valid records follow at byte \(good)")
             }
             guard segment.isTorn(bytes, at: offset, frameEnd: frameEnd) else {
-                throw damaged(path, at: offset, "the last record was written whole")
+                throw damaged(path, at: offset, "the last record is complete but invalid")
             }
             return (lastFrame, offset)
         }
     }
 
     private static let advice =
-        "This machine's promises to the cluster are lost. Keep the folder for inspection, move it"
-        + " away, and join the machine anew; the other voters hold the data."
+        "This node has lost Raft state that it acknowledged. Run \"podmesh forget\", which keeps"
+            + " the files for inspection, and join again; the other voters have the data."
 
     static func damaged(_ path: String, at offset: Int, _ why: String) -> ShellError {
         ShellError(
-            .corrupt, "read the log",
-            underlying: "\(path) is damaged at byte \(offset): \(why). \(advice)")
+            .corrupt, "read the WAL",
+            underlying: "\(path) is corrupt at byte \(offset): \(why). \(advice)")
     }
 
     private static func missing(_ number: UInt64, in directory: String) -> ShellError {
         ShellError(
-            .corrupt, "read the log",
+            .corrupt, "read the WAL",
             underlying: "\(directory)/\(LogSegment.name(number)) is missing. \(advice)")
     }
 }

@@ -25,7 +25,7 @@ package struct ExtensionClient: Sendable {
         name: "system:kube-aggregator", groups: [UserInfo.masters])
 
     package func answer(to probe: ExtensionProbe) async -> ExtensionAnswer {
-        var refusal = "no address of the server is known"
+        var refusal = "no known address for the server"
         let path = "/apis/\(probe.served.apiVersion)"
         for address in probe.addresses {
             let server = ExtensionServer(probe.served, at: address)
@@ -87,7 +87,7 @@ package struct ExtensionClient: Sendable {
 
     private struct NoList: Error, CustomStringConvertible {
         let code: Int
-        var description: String { "the answer, with status \(code), is no list" }
+        var description: String { "the response (status \(code)) is not a list" }
     }
 
     /// What not every server has.

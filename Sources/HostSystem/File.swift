@@ -128,7 +128,7 @@ package final class File {
         switch calls.allocate(descriptor, size) {
         case 0: return true
         case EOPNOTSUPP, ENOSYS, EINVAL: return false
-        case let number: throw .system("set \(size) bytes aside for \(path)", number)
+        case let number: throw .system("allocate \(size) bytes for \(path)", number)
         }
     }
 
@@ -220,7 +220,7 @@ extension ShellError {
         case ENOSPC, EDQUOT, EFBIG:
             return ShellError(
                 .noSpace, operation,
-                underlying: "\(text); make room on the file system, then start again")
+                underlying: "\(text); free space on the file system, then restart")
         case EROFS:
             return ShellError(
                 .readOnly, operation,

@@ -57,7 +57,7 @@ final class ConfigurationReader {
             let place = mapping.flatMap(\.mark)
             throw ConfigurationError(
                 file: file, line: place?.line, column: place?.column,
-                message: "\(path)\(name) is missing; give it a value")
+                message: "\(path)\(name) is required")
         }
         return value
     }
@@ -71,8 +71,7 @@ final class ConfigurationReader {
         else {
             throw Self.error(
                 file, node,
-                "\(path)\(name) must be a whole number from \(range.lowerBound) to "
-                    + "\(range.upperBound)")
+                "\(path)\(name) must be an integer from \(range.lowerBound) to \(range.upperBound)")
         }
         return value
     }

@@ -15,7 +15,7 @@ extension MachineConfiguration {
             let reason =
                 access(file, R_OK) == 0
                 ? "is not valid UTF-8"
-                : "\(String(cString: strerror(errno))); --config names another file"
+                : "\(String(cString: strerror(errno))); use --config to choose a file"
             throw ConfigurationError(file: file, line: nil, column: nil, message: reason)
         }
         try self.init(yaml: text, file: file)
@@ -43,7 +43,7 @@ extension MachineConfiguration {
         address = try reader.required("address")
         try reader.check("address", IPv4Address(address) != nil, "must be an IPv4 address")
         try reader.check(
-            "address", address != "0.0.0.0", "must be the one by which others reach this machine")
+            "address", address != "0.0.0.0", "must be one at which other nodes can reach this node")
         dataDirectory = try reader.string("dataDirectory", or: dataDirectory)
         logLevel = try reader.string("logLevel", or: logLevel)
         try reader.check(

@@ -54,10 +54,10 @@ package struct AuthoritySecrets: Codable, Sendable {
         do {
             bytes = Array(try JSONEncoder().encode(secrets))
         } catch {
-            throw ShellError(.identity, "encode the authority's keys", underlying: "\(error)")
+            throw ShellError(.identity, "encode the CA keys", underlying: "\(error)")
         }
         guard let vault = Vault(sealing: bytes, for: recipients) else {
-            throw ShellError(.identity, "seal the authority's keys for every machine")
+            throw ShellError(.identity, "encrypt the CA keys for every node")
         }
         let cross = try previous?.authority().crossCertify(authority, at: now)
         return (

@@ -37,10 +37,10 @@ extension ClusterAuthority {
             .filter { $0.type == .RDNAttributeType.commonName }
             .map { String($0.value) }
         if names.contains(FrontProxy.name) {
-            throw SigningRefusal("certificates for \(FrontProxy.name) are not given on request")
+            throw SigningRefusal("certificates for \(FrontProxy.name) cannot be requested")
         }
         if let group = groups.first(where: Self.closedGroups.contains) {
-            throw SigningRefusal("certificates of the group \(group) are not given on request")
+            throw SigningRefusal("certificates for the group \(group) cannot be requested")
         }
         let seconds = spec["expirationSeconds"]?.integer.map(TimeInterval.init)
         do {

@@ -33,7 +33,7 @@ package struct ClusterAuthority: Sendable {
     package static func create(
         id: String, at now: WallTime
     ) throws(ShellError) -> ClusterAuthority {
-        try Self.reporting("create the cluster's authority") {
+        try Self.reporting("create the cluster CA") {
             let key = P256.Signing.PrivateKey()
             let signer = Certificate.PrivateKey(key)
             let name = try DistinguishedName { CommonName(namePrefix + id) }
@@ -57,7 +57,7 @@ package struct ClusterAuthority: Sendable {
     package init(certificatePEM: String, privateKeyPEM: String) throws(ShellError) {
         self.certificatePEM = certificatePEM
         self.privateKeyPEM = privateKeyPEM
-        (certificate, privateKey) = try Self.reporting("read the cluster's authority") {
+        (certificate, privateKey) = try Self.reporting("read the cluster CA") {
             (
                 try Certificate(pemEncoded: certificatePEM),
                 Certificate.PrivateKey(
@@ -84,7 +84,7 @@ package struct ClusterAuthority: Sendable {
     package func crossCertify(
         _ other: ClusterAuthority, at now: WallTime
     ) throws(ShellError) -> String {
-        try Self.reporting("vouch for the new authority") {
+        try Self.reporting("cross-sign the new CA") {
             let certificate = try Certificate(
                 version: .v3, serialNumber: .init(), publicKey: other.certificate.publicKey,
                 notValidBefore: now.date - Self.clockTolerance,
@@ -107,7 +107,7 @@ package struct ClusterAuthority: Sendable {
         serial: UInt64, at now: WallTime
     ) throws(ShellError) -> String {
         let addresses = addresses.compactMap { IPv4Address($0)?.octets }
-        return try Self.reporting("certify machine \(machine)") {
+        return try Self.reporting("issue a certificate for node \(machine)") {
             let subject = try DistinguishedName {
                 OrganizationName("system:nodes")
                 CommonName("system:node:\(machine)")
@@ -136,7 +136,7 @@ package struct ClusterAuthority: Sendable {
     package func issueUser(
         _ name: String, groups: [String], at now: WallTime
     ) throws(ShellError) -> Issued {
-        try Self.reporting("certify user \(name)") {
+        try Self.reporting("issue a certificate for user \(name)") {
             let key = P256.Signing.PrivateKey()
             let subject = try DistinguishedName {
                 for group in groups { OrganizationName(group) }

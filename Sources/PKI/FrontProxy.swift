@@ -70,7 +70,8 @@ package final class FrontProxy: Sendable {
         let now = WallTime.now
         if let identity = state.identity, now < state.renewsAt { return identity }
         guard let secrets = state.authority?.secrets else {
-            throw ShellError(.identity, "prove who passes the request on: no keys are here yet")
+            throw ShellError(
+                .identity, "issue the front proxy certificate: this node has no CA keys yet")
         }
         let identity = try secrets.authority().issueUser(Self.name, groups: [], at: now)
         state.identity = identity

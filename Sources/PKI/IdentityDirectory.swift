@@ -142,8 +142,9 @@ package struct IdentityDirectory: Sendable {
         guard !exists, try DataDirectory.clusterID(of: dataDirectory) == nil else {
             throw ShellError(
                 .wrongOwner, "\(operation) in \(dataDirectory)",
-                underlying: "the folder belongs to a cluster already; start it with \"podmesh "
-                    + "run\", or stop it and set the cluster aside with \"podmesh forget\"")
+                underlying: "the directory belongs to a cluster already; start the node with"
+                    + " \"podmesh run\", or stop it and move its state aside with \"podmesh"
+                    + " forget\"")
         }
     }
 
@@ -152,8 +153,8 @@ package struct IdentityDirectory: Sendable {
         guard access(file, F_OK) == 0 || errno != ENOENT else {
             throw ShellError(
                 .identity, "read \(file)",
-                underlying: "this machine belongs to no cluster yet; run \"podmesh init\" to "
-                    + "create one or \"podmesh join\" to enter one")
+                underlying: "this node belongs to no cluster yet; run \"podmesh init\" to create"
+                    + " one or \"podmesh join\" to join one")
         }
         let bytes = try File(opening: file, O_RDONLY).read()
         do {

@@ -37,8 +37,8 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
         else {
             throw ShellError(
                 .badRequest, "read the join token",
-                underlying: "it has the form ID.SECRET@FINGERPRINT; \"podmesh token create\" on a "
-                    + "machine of the cluster prints one")
+                underlying: "expected the form ID.SECRET@FINGERPRINT; run \"podmesh token create\""
+                    + " on a node of the cluster to get one")
         }
         self.init(
             id: String(parts[0]), secret: String(parts[1]), fingerprint: String(halves[1]))

@@ -106,10 +106,9 @@ package struct SimulationTotals: Sendable {
     package func progress(after elapsed: Span) -> String {
         let seconds = max(1, elapsed.seconds)
         let hours = simulated.seconds / 3_600
-        return "\(Int(elapsed.seconds)) s: \(runs - seasons) storms and \(seasons) seasons, "
-            + "\(Self.tenths(hours)) cluster-hours, "
-            + "\(Self.tenths(hours / seconds * 60)) a minute, "
-            + "\(Int(Double(steps) / seconds)) steps a second"
+        return "\(Int(elapsed.seconds)) s: \(runs - seasons) chaos runs and \(seasons) soak runs,"
+            + " \(Self.tenths(hours)) cluster-hours, \(Self.tenths(hours / seconds * 60)) a"
+            + " minute, \(Int(Double(steps) / seconds)) steps a second"
     }
 
     private static func tenths(_ number: Double) -> String {

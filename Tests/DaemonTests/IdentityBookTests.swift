@@ -179,7 +179,7 @@ struct AdmissionTests {
                     token: .present(Identities.token))))
         let why = machine.identityRefusals[Ticket(1)]
         #expect(why?.reason == .unauthorized)
-        #expect(why?.message.hasPrefix("the join token was deleted") == true)
+        #expect(why?.message.hasPrefix("the join token has been deleted") == true)
     }
 
     @Test func `without the boxes of every authority nobody is admitted`() throws {
@@ -219,7 +219,7 @@ struct RemovalTests {
         let old = try #require(identities.record("c")?.certified.serial)
         try identities.decide(.remove(Identities.name("c"), evenIfAlive: false))
         let early = refusal { try identities.admit("c") }
-        #expect(early?.contains("still leaving the log") == true)
+        #expect(early?.contains("still leaving the Raft group") == true)
         identities.voters = ["a", "b"].map(Identities.name)
         try identities.admit("c")
         let new = try #require(identities.record("c")?.certified.serial)
@@ -243,8 +243,8 @@ struct RemovalTests {
         let why = refusal {
             try identities.decide(.remove(Identities.name("c"), evenIfAlive: true))
         }
-        #expect(why?.contains("lose their quorum") == true)
-        #expect(why?.contains("(b away)") == true)
+        #expect(why?.contains("would lose quorum") == true)
+        #expect(why?.contains("(b unreachable)") == true)
         #expect(try identities.decide(.remove(Identities.name("b"), evenIfAlive: false)))
     }
 
@@ -255,7 +255,7 @@ struct RemovalTests {
                 .contains("itself") == true)
         #expect(
             refusal { try identities.decide(.remove(Identities.name("z"), evenIfAlive: true)) }?
-                .contains("no machine is named") == true)
+                .contains("not found; \"podmesh members\" lists") == true)
         identities.voters = [Identities.name("b")]
         #expect(
             refusal { try identities.decide(.remove(Identities.name("b"), evenIfAlive: true)) }?

@@ -137,7 +137,7 @@ struct KeyringTests {
         let fresh = identities.authority("2", for: names)
         try identities.decide(.rotate(fresh, keepOld: .zero))
         let why = refusal { try identities.decide(.rotate(fresh, keepOld: .zero)) }
-        #expect(why?.contains("under way") == true)
+        #expect(why?.contains("already in progress") == true)
     }
 
     @Test func `a vault that leaves a machine out is refused`() throws {

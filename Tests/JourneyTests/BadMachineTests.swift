@@ -51,7 +51,7 @@ extension JourneyTests {
             let port = try #require(sections[field])
             #expect(result.status == 1, "\(result)")
             #expect(result.errors.contains("port \(port) (\(field).port"), "\(result)")
-            #expect(result.errors.contains("another program uses it"), "\(result)")
+            #expect(result.errors.contains("the port is in use"), "\(result)")
             #expect(try cluster.machine(name).daemonPID == daemon)
         }
 

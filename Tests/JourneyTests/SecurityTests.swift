@@ -96,7 +96,7 @@ extension JourneyTests {
             #expect(here.succeeded && here.output.contains("machine-2"), "\(here)")
             let nowhere = "--config /nowhere.yaml"
             let refused = try await podmesh("status \(file) \(nowhere)")
-            #expect(refused.errors.contains("is sealed for the machines"), "\(refused)")
+            #expect(refused.errors.contains("is encrypted for nodes"), "\(refused)")
             #expect(refused.errors.contains("--identity"), "\(refused)")
             let opened = try await podmesh(
                 "status \(file) \(nowhere) --passphrase-file /etc/podmesh/passphrase")

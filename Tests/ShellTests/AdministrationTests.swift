@@ -24,8 +24,8 @@ import Testing
         let client = AdministrationClient(configuration: configuration)
         let error = try await #require(throws: ShellError.self) { try await client.get("/") }
         #expect(
-            error.description == "reach the daemon at \(folder.path)/podmesh.sock: No such file or "
-                + "directory; is \"podmesh run\" running on this machine?")
+            error.description == "connect to the daemon at \(folder.path)/podmesh.sock: No such "
+                + "file or directory; is \"podmesh run\" running on this node?")
     }
 
     @Test func `a server that refuses connections is named`() async throws {
@@ -35,7 +35,7 @@ import Testing
         let error = try await #require(throws: ShellError.self) { try await join.join() }
         #expect(
             error.description
-                == "reach 127.0.0.1:1: Connection refused; does \"podmesh run\" run there?")
+                == "connect to 127.0.0.1:1: Connection refused; is \"podmesh run\" running there?")
     }
 
     @Test func `what an interrupted command left is set aside first`() throws {

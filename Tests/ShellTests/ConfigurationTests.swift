@@ -68,7 +68,7 @@ struct ConfigurationTests {
     }
 
     @Test(arguments: [
-        ("name: a\n", "config.yaml:1:1: address is missing; give it a value"),
+        ("name: a\n", "config.yaml:1:1: address is required"),
         (
             "name: A_b\naddress: 192.0.2.1\n",
             "config.yaml:1:7: name must be a DNS name: lower-case letters, digits, \"-\" and \".\""
@@ -76,7 +76,7 @@ struct ConfigurationTests {
         ("name: a\naddress: here\n", "config.yaml:2:10: address must be an IPv4 address"),
         (
             "name: a\naddress: 192.0.2.1\napi: {port: high}\n",
-            "config.yaml:3:13: api.port must be a whole number from 1 to 65535"
+            "config.yaml:3:13: api.port must be an integer from 1 to 65535"
         ),
         (
             "name: a\naddress: 192.0.2.1\nraft: {voters: 4}\n",
@@ -98,7 +98,7 @@ struct ConfigurationTests {
         ),
         (
             "name: a\naddress: 0.0.0.0\n",
-            "config.yaml:2:10: address must be the one by which others reach this machine"
+            "config.yaml:2:10: address must be one at which other nodes can reach this node"
         ),
         (
             "name: a\naddress: 192.0.2.1\nraft: {electionTimeoutMilliseconds: 100}\n",
@@ -124,7 +124,7 @@ struct ConfigurationTests {
         }
         #expect(
             error.description
-                == "/nowhere/config.yaml: No such file or directory; --config names another file")
+                == "/nowhere/config.yaml: No such file or directory; use --config to choose a file")
     }
 
     @Test func everyConfigurationOfTheRepositoryIsAccepted() throws {

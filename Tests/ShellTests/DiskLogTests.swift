@@ -143,8 +143,8 @@ import Testing
             #expect(error.code == .corrupt)
             #expect(
                 error.description.contains(
-                    "\(folder.path)/\(segment) is damaged at byte \(start):"))
-            #expect(error.description.contains("join the machine anew"))
+                    "\(folder.path)/\(segment) is corrupt at byte \(start):"))
+            #expect(error.description.contains("and join again"))
             #expect(try folder.read(segment) == damaged, "damage is kept for inspection")
         }
     }
@@ -168,7 +168,7 @@ import Testing
             try folder.write(
                 kept + [UInt8](repeating: 0, count: bytes.count - cut), to: segment)
             let error = try #require(throws: ShellError.self) { try reopen(folder) }
-            #expect(error.description.contains("frames up to byte \(ends[3]) were written once"))
+            #expect(error.description.contains("written up to byte \(ends[3]) are missing"))
         }
     }
 
@@ -185,7 +185,7 @@ import Testing
         #expect(error.description.contains("\(segment) is missing"))
         try folder.write(bytes, to: segment)
         error = try #require(throws: ShellError.self) { try reopen(folder) }
-        #expect(error.description.contains("newest is damaged at byte 0: the file is missing"))
+        #expect(error.description.contains("newest is corrupt at byte 0: the file is missing"))
     }
 
     @Test func `a marker with a flipped bit or a cut is refused`() throws {
@@ -198,7 +198,7 @@ import Testing
             for content in [damaged, Array(marker[..<offset])] {
                 try folder.write(content, to: "newest")
                 let error = try #require(throws: ShellError.self) { try reopen(folder) }
-                #expect(error.description.contains("newest is damaged"))
+                #expect(error.description.contains("newest is corrupt"))
             }
         }
         try folder.write(marker, to: "newest")
@@ -210,7 +210,7 @@ import Testing
         var calls = DiskCalls()
         calls.allocate = { _, _ in ENOSPC }
         let error = try #require(throws: ShellError.self) { try open(folder, calls: calls) }
-        #expect(error.code == .noSpace && error.description.contains("1024 bytes aside"))
+        #expect(error.code == .noSpace && error.description.contains("allocate 1024 bytes"))
         // The next start makes what this one could not.
         #expect(try reopen(folder).isEmpty)
     }
@@ -230,7 +230,7 @@ import Testing
         for offset in 512..<1_024 { bytes[offset] = 0 }
         try folder.write(bytes, to: segment)
         let error = try #require(throws: ShellError.self) { try open() }
-        #expect(error.description.contains("at byte 48: good records follow at byte"))
+        #expect(error.description.contains("at byte 48: valid records follow at byte"))
     }
 
     @Test func `a frame of another segment at the same place is not taken for one`() throws {

@@ -124,7 +124,7 @@ import Testing
         let writer = try writer(folder, FaultyDisk(), answers, waitingBytesMax: 5)
         writer.submit(batch(1))
         let error = try #require(await answers.take(through: 1).first?.error)
-        #expect(error.description.contains("more than 5 bytes wait"))
+        #expect(error.description.contains("more than 5 bytes are pending"))
     }
 
     @Test func `a log may be replaced by more than may wait`() async throws {
@@ -141,6 +141,6 @@ import Testing
         let full = try File(opening: "/dev/full", O_WRONLY)
         let error = try #require(throws: ShellError.self) { try full.write([1]) }
         #expect(error.code == .noSpace)
-        #expect(error.description.contains("make room"))
+        #expect(error.description.contains("free space"))
     }
 }

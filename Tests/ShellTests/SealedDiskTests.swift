@@ -65,8 +65,8 @@ import Testing
             let error = try #require(throws: ShellError.self) { _ = try open(folder, wrong) }
             #expect(error.code == .identity)
             let name = try #require(keys.current?.name)
-            #expect(error.description.contains("sealed with the storage key \(name)"))
-            #expect(error.description.contains("Put back the identity/ folder"))
+            #expect(error.description.contains("encrypted with storage key \(name)"))
+            #expect(error.description.contains("Put back the identity/ directory"))
         }
         #expect(try open(folder, keys).records == [secret])
     }
@@ -240,7 +240,7 @@ import Testing
                 _ = try SnapshotReader(opening: path, opener)
             }
             #expect(
-                error.description.contains("sealed for the machines machine-1 and a passphrase"))
+                error.description.contains("encrypted for nodes machine-1 and a passphrase"))
             #expect(error.description.contains("--identity"))
         }
     }

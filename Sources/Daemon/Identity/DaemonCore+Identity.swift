@@ -141,7 +141,8 @@ extension DaemonCore {
 
     private static let lostToken = StatusError(
         .unauthorized,
-        "the join token was deleted or changed by now; \"podmesh token create\" makes a new one")
+        "the join token has been deleted or changed; create a new one with \"podmesh token create\""
+    )
 
     /// The transaction of a request, on the state of now; nil when it is answered already.
     mutating func decide(

@@ -50,8 +50,8 @@ extension IdentityBook {
         guard keyring.phase == .steady else {
             throw StatusError(
                 .conflict,
-                "a change of authorities is under way; \"podmesh keyring\" shows how far it is, "
-                    + "and \"podmesh keyring rotate --now\" ends it")
+                "a CA rotation is already in progress; \"podmesh keyring\" shows its phase, and"
+                    + " \"podmesh keyring rotate --now\" finishes it")
         }
         let members = names.filter { !isRemoved($0) }
         guard Set(authority.vault.keys.keys) == Set(members) else { throw Self.outdated }
@@ -67,7 +67,7 @@ extension IdentityBook {
     func hurry() throws(StatusError) -> Decision {
         guard var keyring else { throw Self.noKeyring }
         guard keyring.phase != .steady else {
-            throw StatusError(.conflict, "no change of authorities is under way")
+            throw StatusError(.conflict, "no CA rotation is in progress")
         }
         guard !keyring.isHurried else { return Decision() }
         keyring.isHurried = true

@@ -97,24 +97,25 @@ package struct IdentityBook: Sendable {
         if view.live.contains(name) {
             return StatusError(
                 .conflict,
-                "a machine named \"\(name)\" is a live member of the cluster; choose another name "
-                    + "in the configuration's field \"name\"")
+                "a node named \"\(name)\" is a live member of the cluster; set another \"name\" in"
+                    + " the configuration")
         }
         if let record = records[name], record.hasEntered, !record.isRemoved {
             return StatusError(
                 .conflict,
-                "\"\(name)\" is a member of the cluster that is away and was not removed; if its "
-                    + "data folder is lost, run \"podmesh members remove \(name)\" on a machine "
-                    + "of the cluster, make a new token there, and join again")
+                "\"\(name)\" is an unreachable member of the cluster and was not removed; if its"
+                    + " data directory is lost, run \"podmesh members remove \(name)\" on another"
+                    + " node, create a new token there, and join again")
         }
         if view.voters.contains(name), isRemoved(name) {
             return StatusError(
                 .serviceUnavailable,
-                "\"\(name)\" was removed and is still leaving the log; try again",
+                "\"\(name)\" was removed and is still leaving the Raft group; try again",
                 retryAfterSeconds: 1)
         }
         if records[name] == nil, records.count >= Self.recordsMax {
-            return StatusError(.tooManyRequests, "the cluster remembers too many machines")
+            return StatusError(
+                .tooManyRequests, "the cluster has reached its limit of node identities")
         }
         return nil
     }
@@ -171,18 +172,19 @@ package struct IdentityBook: Sendable {
         guard name != view.local else {
             throw StatusError(
                 .forbidden,
-                "a machine cannot remove itself; run the command on another machine of the cluster")
+                "a node cannot remove itself; run the command on another node")
         }
         guard records[name] != nil || view.known.contains(name) else {
             throw StatusError(
                 .notFound,
-                "no machine is named \"\(name)\"; \"podmesh members\" lists them")
+                "node \"\(name)\" not found; \"podmesh members\" lists the nodes")
         }
         if isRemoved(name) { return Decision() }
         guard evenIfAlive || !view.live.contains(name) else {
             throw StatusError(
                 .conflict,
-                "\"\(name)\" is alive; stop it first, or add --yes to remove it as it runs")
+                "\"\(name)\" is alive; stop it first, or add --yes to remove it while it is running"
+            )
         }
         try checkQuorum(without: name, view)
         guard var keyring else { throw Self.noKeyring }
@@ -216,10 +218,10 @@ package struct IdentityBook: Sendable {
             let away = remaining.filter { !view.live.contains($0) }.map(\.text)
             throw StatusError(
                 .conflict,
-                "without \"\(name)\" the voters would lose their quorum: of the "
-                    + "\(remaining.count) that remain \(healthy.count) would be alive"
-                    + (away.isEmpty ? "" : " (\(away.joined(separator: ", ")) away)")
-                    + "; bring voters back or let other machines join first")
+                "removing \"\(name)\" would lose quorum: only \(healthy.count) of the"
+                    + " \(remaining.count) remaining voters would be alive"
+                    + (away.isEmpty ? "" : " (\(away.joined(separator: ", ")) unreachable)")
+                    + "; bring voters back or join more nodes first")
         }
     }
 
@@ -239,8 +241,8 @@ package struct IdentityBook: Sendable {
         .serviceUnavailable, "the cluster's keyring is not in the store yet",
         retryAfterSeconds: 1)
     static let outdated = StatusError(
-        .serviceUnavailable, "the cluster's identities changed meanwhile; try again",
+        .serviceUnavailable, "the cluster's identities were modified concurrently; try again",
         retryAfterSeconds: 1)
     static let removedSelf = StatusError(
-        .forbidden, "this machine was removed from the cluster")
+        .forbidden, "this node was removed from the cluster")
 }

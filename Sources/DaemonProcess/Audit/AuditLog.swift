@@ -53,7 +53,7 @@ package final class AuditLog: Sendable {
             defer { queue.isDraining = true }
             return (!queue.isDraining, false)
         }
-        if isFirstLoss { logger.error("audit events are lost: the audit log's disk is too slow") }
+        if isFirstLoss { logger.error("dropping audit events: the audit log's disk is too slow") }
         if mustStart { thread.async { self.drain() } }
     }
 
@@ -73,7 +73,7 @@ package final class AuditLog: Sendable {
                 hasFailed = false
             } catch {
                 if !hasFailed {
-                    logger.error("audit events are lost", metadata: ["error": "\(error)"])
+                    logger.error("dropping audit events", metadata: ["error": "\(error)"])
                 }
                 hasFailed = true
                 file = nil

@@ -72,7 +72,7 @@ package struct StaticPodWatch {
                 }
             } catch {
                 logger.warning(
-                    "static pods cannot be read",
+                    "cannot read static Pod manifests",
                     metadata: ["url": "\(url)", "error": "\(error)"])
             }
             try? await Task.sleep(for: period)
@@ -87,7 +87,7 @@ package struct StaticPodWatch {
                     manifests += document["items"]?.array?.map(Self.pod) ?? [document]
                 }
             } catch {
-                logger.warning("a manifest of static pods is no YAML: \(error)")
+                logger.warning("a static Pod manifest is not valid YAML: \(error)")
             }
         }
         shell.deliver(.kubelet(.staticPods(source, manifests)))

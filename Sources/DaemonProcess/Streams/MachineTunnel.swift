@@ -76,7 +76,7 @@ struct MachineTunnel {
         .status(
             StatusError(
                 .serviceUnavailable,
-                "the machine \"\(machine)\" that runs the pod cannot be reached: \(error)"))
+                "node \"\(machine)\", which runs the pod, is unreachable: \(error)"))
     }
 
     /// The request as HTTP/1.1, in the name of the user whom this machine authenticated.

@@ -4,7 +4,7 @@ import Gossip
 /// What the mesh reads: datagrams before and after their seal is opened.
 extension FuzzDecoder {
     static let gossip = FuzzDecoder(
-        "gossip", "opened datagrams, rumors, assignment rows, certificates",
+        "gossip", "decrypted gossip datagrams, rumors, assignment rows, certificates",
         seeds: { MeshSamples.datagrams + MeshSamples.rows + [MeshSamples.certificate.encoded] },
         check: { bytes in
             let datagram = Outcome.roundTrip(
@@ -39,7 +39,7 @@ extension FuzzDecoder {
     }
 
     static let sealed = FuzzDecoder(
-        "sealed", "sealed datagrams with introductions",
+        "sealed", "encrypted gossip datagrams with introductions",
         seeds: { MeshSamples.sealedDatagrams },
         check: { bytes in
             var sealer = MeshSamples.receiver

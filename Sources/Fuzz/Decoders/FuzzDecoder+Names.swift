@@ -4,7 +4,7 @@ import Services
 /// What the DNS responder reads, from clients and from upstream servers.
 extension FuzzDecoder {
     static let dns = FuzzDecoder(
-        "dns", "DNS queries and upstream answers",
+        "dns", "DNS queries and upstream responses",
         seeds: { DNSSamples.queries + DNSSamples.answers },
         check: { bytes in
             var outcome = Outcome.refused

@@ -9,7 +9,7 @@ import Store
 /// their paths, queries, selectors and claims.
 extension FuzzDecoder {
     static let calls = FuzzDecoder(
-        "calls", "calls of the Store and their answers, on links between machines",
+        "calls", "store calls and their responses, on links between nodes",
         seeds: { CallSamples.calls.map(\.bytes) + CallSamples.answers.map(\.bytes) },
         check: { bytes in
             .roundTrip(bytes, decode: CallSamples.Framed.init(decoding:), encode: \.bytes)

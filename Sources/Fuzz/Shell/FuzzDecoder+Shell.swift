@@ -84,7 +84,7 @@ extension FuzzDecoder {
     }
 
     static let yaml = FuzzDecoder(
-        "yaml", "YAML request bodies, machine configurations", isText: true,
+        "yaml", "YAML request bodies, node configurations", isText: true,
         tokens: [
             "- ", ": ", "? ", "&a ", "*a", "<<: *a", "!!int ", "|\n", ">\n", "\n", "  ", "#",
             "---\n", "...\n", "\"", "'", "{", "}", "[", "]", ",", "0x1F", "1_000", ".inf", ".nan",
@@ -116,7 +116,7 @@ extension FuzzDecoder {
         })
 
     static let frames = FuzzDecoder(
-        "frames", "frames of SPDY and of the links between machines",
+        "frames", "frames of SPDY and of the links between nodes",
         seeds: {
             var encoder = SPDYEncoder()
             let spdy: [SPDYFrame] = [

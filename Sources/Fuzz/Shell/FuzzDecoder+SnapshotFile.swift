@@ -9,7 +9,8 @@ import Synchronization
 /// Snapshot files, which come from other machines and from backups.
 extension FuzzDecoder {
     static let snapshotFile = FuzzDecoder(
-        "snapshot-file", "snapshot files: their seal, frames and head, and the Store in them",
+        "snapshot-file",
+        "snapshot files: their encryption, frames and header, and the store in them",
         seeds: {
             let files: [(SealedFileWriter.Sealing, Int)] = [
                 (.plain, 0), (.plain, 1), (.plain, 1 << 16), (.storage(storageKeys), 1 << 16),

@@ -5,7 +5,7 @@ import NIOCore
 /// What the shell reads of those who have proved nothing.
 extension FuzzDecoder {
     static let strangers = FuzzDecoder(
-        "strangers", "requests to join, answers to probes", isText: true,
+        "strangers", "join requests, probe responses", isText: true,
         tokens: [
             "\r\n", "\n", "HTTP/1.1 100\r\n\r\n", "Content-Length: ", "Location: /", "0\r\n",
             "Transfer-Encoding: chunked\r\n", "ffffffffffffffff", ";", #""vaultKey":"#,

@@ -9,7 +9,7 @@ import Raft
 import Services
 import Store
 
-/// Words for what a daemon is given and what it wants; `docs/simulation.md` has the legend.
+/// Words for what a daemon is given and what it wants; `docs/internals/testing.md` has the legend.
 enum TraceText {
     /// Seconds with six digits of fraction, aligned.
     static func time(_ instant: Instant) -> String {

@@ -51,7 +51,7 @@ extension World {
         }
     }
 
-    /// What `docs/operations.md` says of a machine whose data folder is lost or damaged: it joins
+    /// What `docs/guides/high-availability.md` says of a node whose data is lost: it joins
     /// again as a new machine with another name.
     func replace(_ number: Int) {
         crash(number)

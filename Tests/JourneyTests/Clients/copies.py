@@ -49,7 +49,7 @@ def copy_the_disk():
 def the_copy_of_a_machine_that_runs_is_refused():
     copy_the_disk()
     done = subprocess.run(COPY.line("timeout 30 podmesh run"), capture_output=True, text=True)
-    expect(done.returncode != 0 and "had this name first" in done.stderr, done)
+    expect(done.returncode != 0 and "already has this name" in done.stderr, done)
     eventually("the original goes on", lambda: has_the_name(ORIGINAL))
 
 
