@@ -158,8 +158,16 @@ package struct ControlCore: Sendable {
         guard isLeading else { return }
         isSynced = true
         for record in state.objects.values {
-            markDirty(ObjectChange(key: record.key, old: nil, new: record))
+            let change = ObjectChange(key: record.key, old: nil, new: record)
+            for controller in ControllerName.allCases where controller != .scheduler {
+                for key in controller.implementation.keys(affectedBy: change, in: state) {
+                    enqueue(WorkItem(controller, key))
+                }
+            }
         }
+        // The scheduler would name every pending Pod again for each running one, in one step that
+        // is long enough for the new leader to miss probes.
+        for key in state.waitingPods { enqueue(WorkItem(.scheduler, key)) }
         for controller in [ControllerName.bootstrap, .nodeAddresses] {
             enqueue(WorkItem(controller, ClusterState.wholeCluster))
         }
