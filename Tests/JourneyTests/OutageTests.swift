@@ -183,7 +183,10 @@ extension JourneyTests {
             }
             print("journey: 330 of 1,000 replicas ran after \(time.text), \(requests) requests")
             #expect(failures == [])
-            #expect(try cluster.verdictCount() == verdicts)
+            let history = try cluster.names.flatMap { name in
+                try cluster.log(of: name).split(separator: "\n").suffix(40).map { "\(name) \($0)" }
+            }
+            #expect(try cluster.verdictCount() == verdicts, "\(history.joined(separator: "\n"))")
             let restarts = try await cluster.kubectl(
                 "get", "pods", "--output", "jsonpath={..restartCount}")
             #expect(restarts.trimmed.split(separator: " ") == Array(repeating: "0", count: 330))
