@@ -53,11 +53,9 @@ extension ResourceDefinition {
             },
             validateUpdate: { document, old, subresource, v in
                 guard subresource == nil else { return }
-                let isKept = document["spec"]?.members.filter { !mutable.contains($0.name) }
-                    .elementsEqual(
-                        (old["spec"] ?? [:]).members.filter { !mutable.contains($0.name) }
-                    ) { $0.name == $1.name && $0.value == $1.value }
-                if !(isKept ?? true) { v.at("spec") { $0.forbidden(statefulSetRefusal) } }
+                var (spec, oldSpec) = (document["spec"] ?? [:], old["spec"] ?? [:])
+                for name in mutable { (spec[name], oldSpec[name]) = (nil, nil) }
+                if spec != oldSpec { v.at("spec") { $0.forbidden(statefulSetRefusal) } }
             },
             validateStatus: StatusRules.validateStatefulSet,
             warnings: statefulSetWarnings, cells: WorkloadTable.statefulSetCells))
