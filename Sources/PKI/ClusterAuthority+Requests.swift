@@ -9,6 +9,8 @@ import X509
 /// Signs what controllers pass on from `v1.CertificateSigningRequest`.
 extension ClusterAuthority {
     private static let lifetimeMax: TimeInterval = 365 * 86_400
+    /// As kube-controller-manager's signer.
+    private static let backdating: TimeInterval = 5 * 60
 
     /// Groups whose members may do everything, or are taken for machines of the cluster: nobody
     /// gets into them by a request.
@@ -47,7 +49,8 @@ extension ClusterAuthority {
             return try issue(
                 request.subject, publicKey: request.publicKey, usages: [.clientAuth],
                 alternatives: [], serial: .init(), at: now,
-                lifetime: min(seconds ?? Self.lifetimeMax, Self.lifetimeMax))
+                lifetime: min(seconds ?? Self.lifetimeMax, Self.lifetimeMax),
+                backdating: Self.backdating)
         } catch {
             throw SigningRefusal("unable to sign the certificate: \(error)")
         }

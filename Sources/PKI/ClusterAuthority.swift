@@ -153,11 +153,11 @@ package struct ClusterAuthority: Sendable {
         _ subject: DistinguishedName, publicKey: Certificate.PublicKey,
         usages: [ExtendedKeyUsage.Usage], alternatives: [GeneralName],
         serial: Certificate.SerialNumber, at now: WallTime,
-        lifetime: TimeInterval = certificateLifetime
+        lifetime: TimeInterval = certificateLifetime, backdating: TimeInterval = clockTolerance
     ) throws -> String {
         let certificate = try Certificate(
             version: .v3, serialNumber: serial, publicKey: publicKey,
-            notValidBefore: now.date - Self.clockTolerance,
+            notValidBefore: now.date - backdating,
             notValidAfter: min(now.date + lifetime, self.certificate.notValidAfter),
             issuer: self.certificate.subject, subject: subject,
             signatureAlgorithm: .ecdsaWithSHA256,

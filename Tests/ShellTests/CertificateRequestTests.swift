@@ -46,6 +46,8 @@ import X509
         #expect(subject.commonName == "jane")
         #expect(subject.organizations == ["people"])
         #expect(subject.expiry == now.seconds + 3_600)
+        let start = try Certificate(pemEncoded: text).notValidBefore
+        #expect(start == Date(timeIntervalSince1970: TimeInterval(now.seconds - 300)))
     }
 
     @Test(arguments: ["system:masters", "system:nodes"])
