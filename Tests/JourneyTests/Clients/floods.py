@@ -54,8 +54,11 @@ def another_user_does_not_wait_for_the_flood():
     answered = {descriptor for descriptor, _ in waiting.poll(0)}
     answers = [one.getresponse() for one, _ in flood if one.sock.fileno() in answered]
     refused = [answer for answer in answers if answer.status == 429]
-    expect(refused and refused[0].getheader("Retry-After") == "1", "nobody is told to come again")
     expect(len(answers) - len(refused) < 150, f"{len(answers) - len(refused)} lists came first")
+    # Connections are read in any order, so the other user may be served before the queue is full.
+    later = (one.getresponse() for one, _ in reversed(flood) if one.sock.fileno() not in answered)
+    rejected = refused[0] if refused else next((one for one in later if one.status == 429), None)
+    expect(rejected and rejected.getheader("Retry-After") == "1", "nobody is told to come again")
     for connection, _ in flood:
         connection.close()
 
