@@ -46,6 +46,9 @@ package enum PolicyV1 {}
 /// The types of `k8s.io/api/rbac/v1`.
 package enum RBACV1 {}
 
+/// The types of `k8s.io/api/resource/v1`.
+package enum ResourceV1 {}
+
 /// The types of `k8s.io/api/scheduling/v1`.
 package enum SchedulingV1 {}
 
@@ -63,4 +66,5 @@ extension APIPackage {
         prefix: "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.")
     package static let authentication = APIPackage.custom(prefix: "io.k8s.api.authentication.v1.")
     package static let authorization = APIPackage.custom(prefix: "io.k8s.api.authorization.v1.")
+    package static let resource: APIPackage = .custom(prefix: "io.k8s.api.resource.v1.")
 }

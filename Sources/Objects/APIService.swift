@@ -126,6 +126,7 @@ package struct GroupVersionPriority: Sendable {
         GroupVersionPriority("scheduling.k8s.io", "v1", 16_600, 15),
         GroupVersionPriority("coordination.k8s.io", "v1", 16_500, 15),
         GroupVersionPriority("node.k8s.io", "v1", 16_300, 15),
+        GroupVersionPriority("resource.k8s.io", "v1", 16_200, 21),
         GroupVersionPriority("discovery.k8s.io", "v1", 16_200, 15),
         GroupVersionPriority("flowcontrol.apiserver.k8s.io", "v1", 16_100, 21),
         GroupVersionPriority("settings.k8s.io", "v1alpha1", 15_000, 1),

@@ -67,3 +67,15 @@ extension Resource {
         grouped("storage.k8s.io", plural, kind, isNamespaced: isNamespaced)
     }
 }
+
+/// Devices and requests for them (dynamic resource allocation).
+extension Resource {
+    package static let deviceClasses: Resource = grouped(
+        "resource.k8s.io", "deviceclasses", "DeviceClass", isNamespaced: false)
+    package static let resourceClaims: Resource = grouped(
+        "resource.k8s.io", "resourceclaims", "ResourceClaim")
+    package static let resourceClaimTemplates: Resource = grouped(
+        "resource.k8s.io", "resourceclaimtemplates", "ResourceClaimTemplate")
+    package static let resourceSlices: Resource = grouped(
+        "resource.k8s.io", "resourceslices", "ResourceSlice", isNamespaced: false)
+}

@@ -1,7 +1,7 @@
 extension ResourceRegistry {
     /// The resources that are part of podmesh itself.
     package static let builtIn = ResourceRegistry(
-        core + workloads + policies + networking + storage
+        core + workloads + policies + networking + storage + devices
             + [.customResourceDefinitions, .apiServices])
 
     private static let core: [ResourceDefinition] = [
@@ -33,5 +33,9 @@ extension ResourceRegistry {
     private static let storage: [ResourceDefinition] = [
         .csiDrivers, .csiNodes, .csiStorageCapacities, .storageClasses, .volumeAttachments,
         .volumeAttributesClasses,
+    ]
+
+    private static let devices: [ResourceDefinition] = [
+        .deviceClasses, .resourceClaims, .resourceClaimTemplates, .resourceSlices,
     ]
 }

@@ -72,6 +72,7 @@ package struct MessageNumbers: Sendable {
         let messages = [
             meta, core, pods, podStatus, volumes, groups, workloads, storage, networking, policies,
             flowControl, events, webhooks, admissionPolicies, definitions, userSchemas, aggregation,
+            devices,
         ]
         for message in messages.joined() {
             all[message.definitionName] = message

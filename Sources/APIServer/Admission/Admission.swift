@@ -27,6 +27,7 @@ struct AdmissionPlugin: Sendable {
         .runtimeClass, .podTopologyLabels, .qualityOfService, .podSecurity, .securityLabels,
         .podResize, .defaultStorageClass, .claimProtection, .volumeProtection, .volumePhase,
         .defaultIngressClass, .serviceAddresses, .certificateRequests, .escalation,
+        .deviceAdminAccess, .resourceClaimStatus, .deviceTaintTimes,
         .policyTypes, .parameterRights, .quotaUsage, .resourceQuota,
     ]
 
