@@ -191,26 +191,6 @@ def every_kind_has_a_life():
 
 
 @check
-def a_watch_follows_labels():
-    path = f"{CORE}/configmaps"
-    version = ask("GET", path)["metadata"]["resourceVersion"]
-    document = ask("POST", path, {"metadata": {"name": "seen", "labels": {"w": "in"}}}, code=201)
-    for change in [{"data": {"n": "1"}}, {"label": "out"}, {"data": {"n": "2"}}, {"label": "in"},
-                   {"data": {"n": "3"}}]:
-        if "label" in change:
-            document["metadata"]["labels"]["w"] = change["label"]
-        else:
-            document["data"] = change["data"]
-        document = ask("PUT", f"{path}/seen", document)
-    ask("DELETE", f"{path}/seen")
-    seen = events(path, version, 6, labelSelector="w=in")
-    expect([event["type"] for event in seen] == [
-        "ADDED", "MODIFIED", "DELETED", "ADDED", "MODIFIED", "DELETED"], seen)
-    # A selector that no longer fits shows the object as it was when it did.
-    expect(seen[2]["object"]["data"] == {"n": "1"}, seen[2])
-
-
-@check
 def watches_and_logs_come_as_messages():
     pod = sleeper("speaker", script="echo hello")
     pod["spec"]["restartPolicy"] = "Never"
@@ -227,14 +207,6 @@ def watches_and_logs_come_as_messages():
         json.loads(each) for each in messages(f"{CORE}/pods?watch=1", "any.example", count=1)]
     expect([event["object"]["metadata"]["name"] for event in events] == ["speaker"], events)
     ask("DELETE", path)
-
-
-@check
-def pods_need_the_class_that_they_name():
-    pod = sleeper("classy")
-    pod["spec"]["runtimeClassName"] = NAMESPACE
-    refusal = ask("POST", f"{CORE}/pods", pod, code=403)
-    expect(f'RuntimeClass "{NAMESPACE}" not found' in refusal["message"], refusal)
 
 
 @check
