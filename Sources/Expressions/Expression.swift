@@ -43,6 +43,12 @@ package struct Expression: Sendable {
         self.fields = fields
     }
 
+    /// The worst-case cost of one evaluation in Kubernetes' units, at most 2^64.
+    package func estimatedCost(_ variables: [String: SchemaBounds]) -> Double {
+        var estimator: CostEstimator = CostEstimator(variables: names.map { variables[$0] })
+        return estimator.cost(of: syntax)
+    }
+
     /// The value for some values of the variables. One that is missing is a fault only where the
     /// expression needs it.
     ///

@@ -5,13 +5,23 @@ import JSON
 /// A definition from before these rules stays good until its `spec` changes.
 extension DefinitionRules {
     @Sendable static func validateNew(_ document: JSON, _ v: inout Validation) {
+        validateSpec(of: document, replacing: [:], &v)
+    }
+
+    static func validateSpec(of document: JSON, replacing old: JSON, _ v: inout Validation) {
         guard v.errors.isEmpty else { return }
+        var oldSchemas: [String: JSON] = [:]
+        for version in old["spec"]?.list("versions") ?? [] {
+            oldSchemas[version.text("name")] = version["schema"]?["openAPIV3Schema"]
+        }
         v.at("spec") { v in
             v.each("versions", of: document["spec"] ?? [:]) { v, version in
                 let schema = version["schema"]?["openAPIV3Schema"] ?? [:]
                 v.at(["schema", "openAPIV3Schema"]) { v in
                     validateMetadata(of: schema, &v)
                     validateDefaults(in: schema, isDocument: true, &v)
+                    // A stored schema may be older than the cost limits.
+                    if schema != oldSchemas[version.text("name")] { RuleCosts.validate(schema, &v) }
                 }
                 validateSelectable(of: version, by: schema, &v)
             }

@@ -196,7 +196,7 @@ enum DefinitionRules {
         for path in fixed where document[path: path] != old[path: path] {
             v.at(path) { $0.invalid(document[path: path], "field is immutable") }
         }
-        if document["spec"] != old["spec"] { validateNew(document, &v) }
+        if document["spec"] != old["spec"] { validateSpec(of: document, replacing: old, &v) }
     }
 
     @Sendable static func validateStatus(_ document: JSON, _ old: JSON, _ v: inout Validation) {

@@ -22,7 +22,7 @@ struct Evaluation {
         case .element(let target, let index, let isOptional):
             let target = try value(of: target)
             return try target.element(try value(of: index), isOptional: isOptional)
-        case .call(let functions, let arguments): return try call(functions, arguments)
+        case .call(_, let functions, let arguments): return try call(functions, arguments)
         case .unary(let symbol, let operand): return try value(of: operand).applying(symbol)
         case .binary(let symbol, let left, let right): return try binary(symbol, left, right)
         case .all(let operands): return .bool(try decide(operands, stopAt: false))

@@ -14,7 +14,8 @@ extension Parser {
             guard patternSize <= ExpressionLimits.patternSizeMax else {
                 throw fault("the regular expressions are too large together", at: place).asUnknown
             }
-            return .call([function.overload(pattern, argumentCount: arguments.count)], arguments)
+            let overload: Function = function.overload(pattern, argumentCount: arguments.count)
+            return .call(name: name, [overload], arguments)
         }
         let values = arguments.compactMap(\.constant)
         if values.count == arguments.count, !values.isEmpty {
@@ -27,7 +28,7 @@ extension Parser {
                 throw fault("invalid \(name) argument", at: place)
             }
         }
-        return .call(functions, arguments)
+        return .call(name: name, functions, arguments)
     }
 
     private func pattern(

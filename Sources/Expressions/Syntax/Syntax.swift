@@ -10,7 +10,7 @@ indirect enum Syntax: Sendable {
     /// `list[index]`, or `list[?index]`.
     case element(Syntax, Syntax, isOptional: Bool)
     /// The functions of that name that take so many arguments; a receiver is the first of them.
-    case call([Function], [Syntax])
+    case call(name: String, [Function], [Syntax])
     case unary(UnaryOperator, Syntax)
     case binary(BinaryOperator, Syntax, Syntax)
     /// `a && b && …`

@@ -32,10 +32,10 @@ import Testing
     }
 
     private static func list(_ properties: JSON) -> JSON {
-        ["type": "array", "items": object(properties)]
+        ["type": "array", "maxItems": 32, "items": object(properties)]
     }
 
-    private static let text: JSON = ["type": "string"]
+    private static let text: JSON = ["type": "string", "maxLength": 253]
     private static let number: JSON = ["type": "integer"]
 
     /// In the form of the Gateway API, Karpenter, Kueue and Cilium.
@@ -185,7 +185,7 @@ import Testing
 
     @Test func aRuleAboutChangesKnowsTheValueBefore() throws {
         let fixed: JSON = [["rule": "self == oldSelf", "message": "fixed"]]
-        let value: JSON = ["type": "string", "x-kubernetes-validations": fixed]
+        let value: JSON = ["type": "string", "maxLength": 8, "x-kubernetes-validations": fixed]
         var servers = Self.list(["name": Self.text, "value": value])
         servers["x-kubernetes-list-type"] = "map"
         servers["x-kubernetes-list-map-keys"] = ["name"]
