@@ -102,7 +102,7 @@ var targets: [Target] = [
     library("HostSystem", uses: ["Kubelet", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
     library("OutboundHTTP", uses: ["Kubelet", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
     library("YAML", uses: ["JSON", "Yams"]),
-    library("NodeConfiguration", uses: ["OutboundHTTP", "Raft", "Yams"]),
+    library("NodeConfiguration", uses: ["OutboundHTTP", "Raft", "YAML", "Yams"]),
     library("Disk", uses: ["Gossip", "HostSystem", "Raft", "Store"]),
     library(
         "ContainerRuntime",

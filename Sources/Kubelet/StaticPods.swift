@@ -1,5 +1,5 @@
 import Base
-import JSON
+package import JSON
 import Objects
 
 /// Where static Pods come from.
@@ -48,7 +48,7 @@ struct StaticPods: Sendable {
         var faults: [String] = []
         var fresh: [ObjectKey: JSON] = [:]
         for manifest in manifests {
-            if let fault = Self.fault(in: manifest) {
+            if let fault = staticPodFault(in: manifest) {
                 faults.append(fault)
                 continue
             }
@@ -77,20 +77,6 @@ struct StaticPods: Sendable {
     }
 
     var deadline: Instant? { retries.values.compactMap(\.at).min() }
-
-    private static func fault(in manifest: JSON) -> String? {
-        let pod = Pod(manifest)
-        guard manifest["kind"]?.string == "Pod" else {
-            return "a static pod manifest is not of kind Pod"
-        }
-        guard !pod.name.isEmpty else { return "a static pod has no name" }
-        guard !pod.containers.isEmpty else { return "static pod \(pod.name) has no containers" }
-        let needs = PodNeeds(pod, volumes: pod.volumes)
-        guard needs.documents.isEmpty, needs.tokens.isEmpty else {
-            return "static pod \(pod.name) may not reference API objects"
-        }
-        return nil
-    }
 
     /// The manifest with what every static Pod has (`applyDefaults` of the kubelet's sources).
     private static func complete(
@@ -148,6 +134,20 @@ struct StaticPods: Sendable {
         }
         return mirror
     }
+}
+
+/// Why a manifest cannot run as a static Pod; nil when it can.
+package func staticPodFault(in manifest: JSON) -> String? {
+    let pod = Pod(manifest)
+    guard let kind = manifest["kind"]?.string else { return "a static pod manifest has no kind" }
+    guard kind == "Pod" else { return "a static pod manifest is of kind \(kind), not Pod" }
+    guard !pod.name.isEmpty else { return "a static pod has no name" }
+    guard !pod.containers.isEmpty else { return "static pod \(pod.name) has no containers" }
+    let needs = PodNeeds(pod, volumes: pod.volumes)
+    guard needs.documents.isEmpty, needs.tokens.isEmpty else {
+        return "static pod \(pod.name) may not reference API objects"
+    }
+    return nil
 }
 
 extension Pod {

@@ -11,6 +11,7 @@ package struct ConfigurationError: Error, CustomStringConvertible, Equatable {
     package var description: String {
         switch (line, column) {
         case (let line?, let column?): "\(file):\(line):\(column): \(message)"
+        case (let line?, nil): "\(file):\(line): \(message)"
         default: "\(file): \(message)"
         }
     }

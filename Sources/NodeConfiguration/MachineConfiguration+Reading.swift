@@ -3,33 +3,35 @@ import Foundation
 import Kubelet
 import OutboundHTTP
 import Raft
+import YAML
 import Yams
 
 extension MachineConfiguration {
     /// Reads and checks a configuration file.
     package init(contentsOf file: String) throws(ConfigurationError) {
-        let text: String
-        do {
-            text = try String(contentsOfFile: file, encoding: .utf8)
-        } catch {
-            let reason =
-                access(file, R_OK) == 0
-                ? "is not valid UTF-8"
-                : "\(String(cString: strerror(errno))); use --config to choose a file"
-            throw ConfigurationError(file: file, line: nil, column: nil, message: reason)
+        guard let data = try? Data(contentsOf: URL(filePath: file)) else {
+            let problem: String =
+                access(file, R_OK) == 0 ? "is not a file" : String(cString: strerror(errno))
+            throw ConfigurationError(
+                file: file, line: nil, column: nil,
+                message: "\(problem); use --config to choose a file")
         }
-        try self.init(yaml: text, file: file)
+        try self.init(bytes: Array(data), file: file)
     }
 
     /// Reads and checks the text of a configuration; `file` is only named in errors.
     package init(yaml text: String, file: String) throws(ConfigurationError) {
+        try self.init(bytes: Array(text.utf8), file: file)
+    }
+
+    private init(bytes: [UInt8], file: String) throws(ConfigurationError) {
         let root: Node?
         do {
-            root = try Yams.compose(yaml: text)
-        } catch let error as YamlError {
-            throw Self.error(file, error)
+            root = try Yams.compose(yaml: YAMLDocument.only(in: bytes))
         } catch {
-            throw ConfigurationError(file: file, line: nil, column: nil, message: "\(error)")
+            let fault: YAMLBody.Malformed = error as? YAMLBody.Malformed ?? .init(error)
+            throw ConfigurationError(
+                file: file, line: fault.line, column: fault.column, message: fault.reason)
         }
         let reader = try ConfigurationReader(file: file, node: root)
         let nameText = try reader.required("name")
@@ -241,21 +243,6 @@ extension MachineConfiguration {
                 "cniConfigurationDirectory", or: network.cniConfigurationDirectory)
             network.mtu = try section.integer("mtu", or: network.mtu, in: 576...65_535)
             network.alwaysTunnel = try section.bool("alwaysTunnel", or: network.alwaysTunnel)
-        }
-    }
-
-    private static func error(_ file: String, _ error: YamlError) -> ConfigurationError {
-        switch error {
-        case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _),
-            .composer(_, let problem, let mark, _):
-            ConfigurationError(
-                file: file, line: mark.line, column: mark.column, message: problem)
-        case .duplicatedKeysInMapping(let names, let context):
-            ConfigurationError(
-                file: file, line: context.mark.line, column: context.mark.column,
-                message: "\(names.joined(separator: ", ")) is given more than once")
-        default:
-            ConfigurationError(file: file, line: nil, column: nil, message: "\(error)")
         }
     }
 }

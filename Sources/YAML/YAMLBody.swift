@@ -3,16 +3,6 @@ import Yams
 
 /// Reads YAML that a client may send where JSON is expected.
 package enum YAMLBody {
-    package struct Malformed: Error, CustomStringConvertible {
-        package let description: String
-        fileprivate var cause: YamlError?
-
-        fileprivate init(description: String, cause: YamlError? = nil) {
-            self.description = description
-            self.cause = cause
-        }
-    }
-
     /// A document as JSON.
     package struct Text {
         package let bytes: [UInt8]
@@ -35,15 +25,19 @@ package enum YAMLBody {
         var anchors: [String: Node] = [:]
     }
 
-    /// The JSON form of the first document. A name that occurs twice in a mapping is refused.
+    /// The JSON form of the only document. A name that occurs twice in a mapping is refused.
     package static func json(_ bytes: [UInt8]) throws(Malformed) -> JSON {
-        try json(text(of: bytes))
+        try json(YAMLDocument.only(in: bytes))
     }
 
-    /// The first document as a text of JSON. What occurs twice in a mapping does so there too, so
+    /// The only document as a text of JSON. What occurs twice in a mapping does so there too, so
     /// that readers take the last and warn, as they do of JSON.
     package static func jsonText(_ bytes: [UInt8]) throws(Malformed) -> Text {
-        var text = RepeatableText(try text(of: bytes))
+        try jsonText(YAMLDocument.only(in: bytes))
+    }
+
+    static func jsonText(_ yaml: String) throws(Malformed) -> Text {
+        var text = RepeatableText(yaml)
         while true {
             do throws(Malformed) {
                 let json = text.restore(try json(text.yaml))
@@ -54,17 +48,6 @@ package enum YAMLBody {
         }
     }
 
-    private static func text(of bytes: [UInt8]) throws(Malformed) -> String {
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw Malformed(description: "yaml: invalid UTF-8")
-        }
-        return text
-    }
-
-    private static func malformed(_ reason: String, cause: YamlError? = nil) -> Malformed {
-        Malformed(description: "error converting YAML to JSON: \(reason)", cause: cause)
-    }
-
     private static func json(_ text: String) throws(Malformed) -> JSON {
         let parser: Yams.Parser
         let node: Node?
@@ -72,7 +55,10 @@ package enum YAMLBody {
             parser = try Yams.Parser(yaml: HiddenAliases.hide(in: text))
             node = try parser.singleRoot()
         } catch {
-            throw malformed("\(error)", cause: error as? YamlError)
+            let malformed: Malformed = Malformed(error)
+            // YAML lacks some of JSON, such as the surrogate pairs in which Python writes emoji.
+            if case .scanner = malformed.cause, let json = try? JSON(parsing: text) { return json }
+            throw malformed
         }
         // Nodes know their anchors only as long as the parser lives.
         defer { withExtendedLifetime(parser) {} }
@@ -88,14 +74,14 @@ package enum YAMLBody {
         reading.weightLeft -= 1
         if case .scalar(let scalar) = node { reading.weightLeft -= scalar.string.utf8.count / 8 }
         guard depth < depthMax, reading.weightLeft > 0 else {
-            throw malformed("document too large")
+            throw Malformed("document too large", line: node.mark?.line)
         }
         let json: JSON
         switch node {
         case .scalar(let scalar):
             if let name = HiddenAliases.name(of: scalar) {
                 guard let target = reading.anchors[name] else {
-                    throw malformed("unknown anchor '\(name)'")
+                    throw Malformed("unknown anchor '\(name)'", line: node.mark?.line)
                 }
                 return try convert(target, depth: depth + 1, &reading)
             }
@@ -109,7 +95,7 @@ package enum YAMLBody {
         case .mapping(let mapping):
             json = .object(try convert(mapping, depth: depth, &reading))
         case .alias:
-            throw malformed("unresolved alias")
+            throw Malformed("unresolved alias", line: node.mark?.line)
         }
         if let anchor = node.anchor { reading.anchors[anchor.rawValue] = node }
         return json
@@ -129,17 +115,18 @@ package enum YAMLBody {
                 members[name] = try convert(value, depth: depth + 1, &reading)
             }
         }
-        return try merge(merged, into: members)
+        return try merge(merged, into: members, line: mapping.mark?.line)
     }
 
     /// Adds the members of each mapping that `<<` names, unless they are there already.
     private static func merge(
-        _ mappings: [JSON], into members: JSONObject
+        _ mappings: [JSON], into members: JSONObject, line: Int?
     ) throws(Malformed) -> JSONObject {
         var members = members
         for mapping in mappings {
             guard case .object(let others) = mapping else {
-                throw malformed("yaml: map merge requires map or sequence of maps as the value")
+                throw Malformed(
+                    "map merge requires map or sequence of maps as the value", line: line)
             }
             for (name, value) in others where members[name] == nil { members[name] = value }
         }
@@ -159,7 +146,7 @@ package enum YAMLBody {
             case .array, .object: break
             }
         }
-        throw malformed("a key must be a scalar")
+        throw Malformed("a key must be a scalar", line: key.mark?.line)
     }
 
     private static func value(of scalar: Node.Scalar) -> JSON {

@@ -9,10 +9,18 @@ enum Manifests {
         guard let bytes = FileManager.default.contents(atPath: path) else {
             throw CleanExit.failure("\(path) cannot be read")
         }
+        let manifests: [ManifestReader.Manifest]
         do {
-            return try ManifestReader.documents(Array(bytes))
+            manifests = try ManifestReader.manifests(in: Array(bytes))
         } catch {
-            throw CleanExit.failure("\(path): \(error)")
+            throw CleanExit.failure(error.description(in: path))
         }
+        guard !manifests.isEmpty else { throw CleanExit.failure("\(path) holds no objects") }
+        for manifest in manifests {
+            for field in ["apiVersion", "kind"] where manifest.object[field]?.string ?? "" == "" {
+                throw CleanExit.failure("\(path):\(manifest.line): \(field) is not set")
+            }
+        }
+        return manifests.map(\.object)
     }
 }

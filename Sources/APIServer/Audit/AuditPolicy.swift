@@ -57,6 +57,8 @@ package struct AuditPolicy: Sendable, Equatable {
 
     /// What is wrong in a policy's file, as field and fault.
     package struct Fault: Error, CustomStringConvertible, Equatable {
+        /// The path of the field, such as `rules[0].level`; empty for the whole policy.
+        package var field: String
         package var description: String
     }
 
@@ -65,6 +67,7 @@ package struct AuditPolicy: Sendable, Equatable {
         guard json["kind"]?.string == "Policy", json["apiVersion"]?.string == "audit.k8s.io/v1"
         else {
             throw Fault(
+                field: "",
                 description: "the document must be of apiVersion audit.k8s.io/v1 and kind Policy")
         }
         omittedStages = try Self.stages(json, "omitStages")
@@ -72,7 +75,9 @@ package struct AuditPolicy: Sendable, Equatable {
         for (index, rule) in (json["rules"]?.array ?? []).enumerated() {
             rules.append(try Self.rule(rule, "rules[\(index)]"))
         }
-        guard !rules.isEmpty else { throw Fault(description: "rules: the policy has no rule") }
+        guard !rules.isEmpty else {
+            throw Fault(field: "rules", description: "rules: the policy has no rule")
+        }
     }
 
     // MARK: Reading
@@ -109,17 +114,20 @@ package struct AuditPolicy: Sendable, Equatable {
         let isAboutResources = !rule.resources.isEmpty || !rule.namespaces.isEmpty
         guard rule.nonResourceURLs.isEmpty || !isAboutResources else {
             throw Fault(
+                field: "\(path).nonResourceURLs",
                 description: "\(path).nonResourceURLs: Invalid value: rules cannot apply to both "
                     + "regular resources and non-resource URLs")
         }
         for url in rule.nonResourceURLs where url != "*" {
             guard url.hasPrefix("/") else {
                 throw Fault(
+                    field: "\(path).nonResourceURLs",
                     description: "\(path).nonResourceURLs: Invalid value: \"\(url)\": non-resource "
                         + "URL rules must begin with a '/' character")
             }
             guard !url.dropLast().contains("*") else {
                 throw Fault(
+                    field: "\(path).nonResourceURLs",
                     description: "\(path).nonResourceURLs: Invalid value: \"\(url)\": non-resource "
                         + "URL wildcards '*' must be the final character of the rule")
             }
@@ -146,7 +154,8 @@ package struct AuditPolicy: Sendable, Equatable {
     ) throws(Fault) -> [String] {
         guard let value = json[name], !value.isNull else { return [] }
         guard let list = value.array, list.allSatisfy({ $0.string != nil }) else {
-            throw Fault(description: "\(join(path, name)): must be a list of strings")
+            let field: String = join(path, name)
+            throw Fault(field: field, description: "\(field): must be a list of strings")
         }
         return list.compactMap(\.string)
     }
@@ -155,10 +164,13 @@ package struct AuditPolicy: Sendable, Equatable {
         _ json: JSON, _ known: [String], _ path: String
     ) throws(Fault) {
         guard let object = json.object else {
-            throw Fault(description: "\(path.isEmpty ? "the policy" : path): must be a mapping")
+            throw Fault(
+                field: path,
+                description: "\(path.isEmpty ? "the policy" : path): must be a mapping")
         }
         for name in object.names where !known.contains(name) {
-            throw Fault(description: "unknown field \"\(join(path, name))\"")
+            let field: String = join(path, name)
+            throw Fault(field: field, description: "unknown field \"\(field)\"")
         }
     }
 
@@ -167,6 +179,7 @@ package struct AuditPolicy: Sendable, Equatable {
     ) -> Fault {
         let list = known.map { "\"\($0)\"" }.joined(separator: ", ")
         return Fault(
+            field: path,
             description: "\(path): Unsupported value: \(value?.text ?? "\"\""): supported values: "
                 + list)
     }

@@ -30,12 +30,15 @@ package struct Auditor: Sendable {
     /// Reads a policy, in YAML or JSON.
     package static func policy(in path: String) throws(ShellError) -> AuditPolicy {
         let bytes = try File(opening: path, O_RDONLY).read()
+        let problem: String
         do {
             return try AuditPolicy(try YAMLBody.json(bytes))
+        } catch let fault as AuditPolicy.Fault {
+            problem = "\(path):\(YAMLBody.line(of: fault.field, in: bytes) ?? 1): \(fault)"
         } catch {
-            throw ShellError(
-                .badRequest, "read the audit policy \(path)", underlying: "\(error)")
+            problem = (error as? YAMLBody.Malformed)?.description(in: path) ?? "\(path): \(error)"
         }
+        throw ShellError(.badRequest, "read the audit policy", underlying: problem)
     }
 
     var counts: (written: UInt64, lost: UInt64) { log.counts }

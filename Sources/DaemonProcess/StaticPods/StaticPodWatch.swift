@@ -2,12 +2,10 @@ import Base
 import ContainerRuntime
 import Daemon
 import HostSystem
-import JSON
 import Kubelet
 import Logging
 import NodeConfiguration
 import OutboundHTTP
-import YAML
 
 /// Reads the manifests of static Pods again and again, and tells the kubelet when they changed.
 package struct StaticPodWatch {
@@ -37,24 +35,25 @@ package struct StaticPodWatch {
 
     // MARK: The folder
 
-    /// A folder that is missing holds no manifests. Files that begin with a dot are not read.
+    /// A folder that is missing holds no manifests.
     private func watchFolder() async {
         let departed = DepartedFiles(of: directory)
         var folder = ManifestFolder()
+        let (readLog, contentLog): (ProblemLog, ProblemLog) = (.init(logger), .init(logger))
         while !Task.isCancelled {
             let names = departed.take()
-            let files = try? await onBlockingThread { try Self.files(in: directory) }
+            var files: [ManifestFolder.File]?
+            do {
+                let found = try await onBlockingThread { try StaticManifests.files(in: directory) }
+                files = found.files
+                readLog.report(found.problems)
+            } catch {
+                readLog.report(["cannot read static Pod manifests: \(error)"])
+            }
             for contents in folder.look(files, departed: names) {
-                tell(.file, contents.map(\.text))
+                tell(.file, StaticManifests(contents, prefix: "\(directory)/"), contentLog)
             }
             try? await Task.sleep(for: Self.folderPeriod)
-        }
-    }
-
-    private static func files(in directory: String) throws -> [ManifestFolder.File] {
-        try FileTree.entries(of: directory).filter { !$0.hasPrefix(".") }.compactMap { name in
-            try? ManifestFolder.File(
-                name: name, text: SystemFile.bytes(of: "\(directory)/\(name)"))
         }
     }
 
@@ -63,41 +62,30 @@ package struct StaticPodWatch {
     /// What cannot be read changes nothing: the Pods that ran from it run on.
     private func watch(_ action: HTTPAction) async {
         var last: [UInt8]?
+        // The URL itself may hold a password.
+        let name: String = "kubelet.staticPodURL"
+        let (readLog, contentLog): (ProblemLog, ProblemLog) = (.init(logger), .init(logger))
         while !Task.isCancelled {
+            var problems: [String] = []
             do {
-                let answer = try await HTTPProbe.get(action, bytesMax: Self.bytesMax)
-                if case .http(200, let body) = answer, body != last {
+                switch try await HTTPProbe.get(action, bytesMax: Self.bytesMax) {
+                case .http(200, let body) where body != last:
                     last = body
-                    tell(.http, [body])
+                    let file: ManifestFolder.File = ManifestFolder.File(name: name, text: body)
+                    tell(.http, StaticManifests([file], prefix: ""), contentLog)
+                case .http(let code, _) where code != 200: problems = ["HTTP status \(code)"]
+                default: break
                 }
             } catch {
-                logger.warning(
-                    "cannot read static Pod manifests",
-                    metadata: ["url": "\(url)", "error": "\(error)"])
+                problems = ["\(error)"]
             }
+            readLog.report(problems.map { "cannot read static Pod manifests from \(name): \($0)" })
             try? await Task.sleep(for: period)
         }
     }
 
-    private func tell(_ source: StaticPodSource, _ texts: [[UInt8]]) {
-        var manifests: [JSON] = []
-        for text in texts {
-            do {
-                for document in try ManifestReader.documents(text) {
-                    manifests += document["items"]?.array?.map(Self.pod) ?? [document]
-                }
-            } catch {
-                logger.warning("a static Pod manifest is not valid YAML: \(error)")
-            }
-        }
-        shell.deliver(.kubelet(.staticPods(source, manifests)))
-    }
-
-    /// The items of a list may leave out their kind.
-    private static func pod(_ item: JSON) -> JSON {
-        guard item["kind"] == nil else { return item }
-        var pod = item
-        pod["kind"] = "Pod"
-        return pod
+    private func tell(_ source: StaticPodSource, _ found: StaticManifests, _ log: ProblemLog) {
+        log.report(found.problems)
+        shell.deliver(.kubelet(.staticPods(source, found.manifests)))
     }
 }
