@@ -128,6 +128,12 @@ extension DaemonShell {
     private func run(_ ticket: Ticket, _ request: RuntimeRequest) {
         jobs.add { [self] in
             let result = await runtime.perform(request)
+            switch (request, result) {
+            case (.listState, .success): listLog.report([])
+            case (.listState, .failure(let error)):
+                listLog.report(["cannot list containers; check containerd: \(error.message)"])
+            default: break
+            }
             deliver(.kubelet(.finished(ticket, result)))
         }
     }

@@ -37,6 +37,7 @@ actor DaemonShell {
     var sealer: DatagramSealer
     let log: LogDirectory
     let runtime: RuntimeClient
+    nonisolated let listLog: ProblemLog
     let network: MachineNetwork
     let jobs = JobQueue()
     let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
@@ -139,6 +140,7 @@ actor DaemonShell {
         waitingReads = WaitingReads(countMax: core.configuration.limits.waitingReadsMax)
         self.eventLoop = eventLoop
         self.logger = logger
+        listLog = ProblemLog(logger)
     }
 
     /// Connects the parts that need the shell to exist before they do.

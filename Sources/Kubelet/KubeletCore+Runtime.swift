@@ -17,6 +17,10 @@ struct RelistState: Sendable {
     /// The step number of each Pod's last request or answer that changed the runtime.
     var touched: [String: UInt64] = [:]
     private(set) var steps: UInt64 = 0
+    /// When the Node is no longer ready, unless a list succeeds before.
+    var unhealthyAt: Instant?
+    /// Why the last list failed; nil when it did not.
+    var failure: String?
 
     var deadline: Instant? { ticket == nil && isRuntimeAsked ? nextAt : nil }
 
@@ -38,6 +42,7 @@ struct RelistState: Sendable {
 
 extension KubeletCore {
     mutating func advanceRelist(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
+        checkRelistHealth(now)
         relist.isRuntimeAsked = node.isRuntimeReady && knowsImageAccess(&out)
         guard relist.ticket == nil, relist.isRuntimeAsked else { return }
         if relist.isWanted {
@@ -47,7 +52,19 @@ extension KubeletCore {
         guard relist.nextAt <= now else { return }
         let ticket = tickets.next()
         relist.begin(ticket)
+        if relist.unhealthyAt == nil, node.relistMessage == nil {
+            relist.unhealthyAt = now + limits.relistFailureMax
+        }
         out.append(.runtime(ticket, .listState(podLogRoot: configuration.podLogRoot)))
+    }
+
+    /// Without lists the kubelet misses what happens to containers. Operators know this by the
+    /// name of Kubernetes' Pod lifecycle event generator.
+    private mutating func checkRelistHealth(_ now: Instant) {
+        guard let unhealthyAt = relist.unhealthyAt, unhealthyAt <= now else { return }
+        relist.unhealthyAt = nil
+        node.relistMessage =
+            "PLEG is not healthy: cannot list containers: \(relist.failure ?? "no response")"
     }
 
     mutating func onFinished(
@@ -83,7 +100,9 @@ extension KubeletCore {
     ) {
         relist.ticket = nil
         relist.nextAt = now + limits.relistPeriod
+        if case .failure(let error) = result { relist.failure = error.message }
         guard case .success(.state(let state)) = result else { return }
+        (relist.unhealthyAt, relist.failure, node.relistMessage) = (nil, nil, nil)
         let isFirst = relist.last == nil
         relist.last = isFirst || !knowsAll ? state : RuntimeState()
         if isFirst {

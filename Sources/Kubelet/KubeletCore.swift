@@ -153,6 +153,7 @@ package struct KubeletCore: Sendable {
         for instant in wakeAt.values { consider(instant) }
         for instant in leaseEnds.values { consider(instant) }
         consider(relist.deadline)
+        consider(relist.unhealthyAt)
         consider(nodeDeadline)
         consider(statics.deadline)
         consider(usageDeadline)

@@ -28,6 +28,9 @@ package struct KubeletLimits: Sendable, Equatable {
 
     /// How often all containers are listed. Exits are mostly told by hints before that.
     package var relistPeriod = Span.seconds(1)
+    /// How long no list may succeed before the Node is not ready. It is longer than one list may
+    /// take, so a single slow one changes nothing.
+    package var relistFailureMax: Span = Span.minutes(3)
     /// How long a container with an input must run before it is told of: who started it attaches
     /// then and misses what was written before. One that ends earlier is told of with its end, and
     /// its output is read from its log. In Kubernetes the next listing comes about as late.

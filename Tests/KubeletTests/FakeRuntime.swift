@@ -34,6 +34,8 @@ struct FakeRuntime {
     var execExitCodes: [String: Int32] = [:]
     /// Why it tells nothing of images.
     var inspectError: RuntimeError?
+    var listError: RuntimeError?
+    var listLatency = Span.milliseconds(1)
     /// By the first word of the command.
     var execTimeouts: [String: Span] = [:]
     /// How long a command runs.
@@ -114,6 +116,7 @@ struct FakeRuntime {
         case .containerStatus(let id):
             return (.success(.containerState(containers[id]?.state)), nil)
         case .listState(let podLogRoot):
+            if let listError { return (.failure(listError), nil) }
             return (
                 .success(
                     .state(

@@ -336,6 +336,7 @@ final class World {
         case .createContainer: return .milliseconds(6)
         case .startContainer: return .milliseconds(48)
         case .execSync: return runtime.commandLatency
+        case .listState: return runtime.listLatency
         default: return .milliseconds(1)
         }
     }

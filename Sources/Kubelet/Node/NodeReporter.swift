@@ -12,6 +12,9 @@ struct NodeReporter: Sendable {
         didSet { isStale = true }
     }
 
+    /// Set while the runtime's containers have not been listed for too long.
+    var relistMessage: String? { didSet { if relistMessage != oldValue { isStale = true } } }
+
     /// The machine is about to be switched off.
     var isShuttingDown = false { didSet { isStale = true } }
 
@@ -60,7 +63,7 @@ struct NodeReporter: Sendable {
 
     var isReady: Bool {
         !isShuttingDown && isRuntimeReady && runtimeMessage.isEmpty && podCIDR != nil
-            && podCIDR == configuredCIDR
+            && podCIDR == configuredCIDR && relistMessage == nil
     }
 
     mutating func onNodeChanged(_ json: JSON?) {
@@ -302,6 +305,7 @@ struct NodeReporter: Sendable {
         if isReady { return nil }
         if isShuttingDown { return "node is shutting down" }
         if !isRuntimeReady || !runtimeMessage.isEmpty { return runtimeMessage }
+        if let relistMessage { return relistMessage }
         return "container runtime network not ready: NetworkReady=false "
             + "reason:NetworkPluginNotReady message:Network plugin returns error: "
             + "cni plugin not initialized"
