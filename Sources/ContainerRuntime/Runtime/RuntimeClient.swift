@@ -246,6 +246,10 @@ extension CallOptions {
         var options = CallOptions.defaults
         options.timeout = max(.milliseconds(1), deadline - .now)
         options.waitForReady = false
+        // As much as Kubernetes' kubelet allows. The transport applies the limit for requests to
+        // responses, and ignores theirs.
+        options.maxRequestMessageBytes = 16 * 1_024 * 1_024
+        options.maxResponseMessageBytes = options.maxRequestMessageBytes
         return options
     }
 }
