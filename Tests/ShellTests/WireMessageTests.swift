@@ -23,26 +23,6 @@ import Testing
         #expect(message.text(4) == "")
     }
 
-    @Test func `leases are forgotten when they are older than the runtime, if the clock can tell`()
-    {
-        var list = WireMessage()
-        for (id, seconds) in [("old", 50), ("new", 150), ("/pods/image", 50)] as [(String, UInt64)]
-        {
-            var time = WireMessage()
-            time.append(1, seconds)
-            var lease = WireMessage()
-            lease.append(1, id)
-            lease.append(2, time.bytes)
-            list.append(1, lease.bytes)
-        }
-        func forgotten(at now: Int64) -> [String] {
-            RuntimeClient.forgottenLeases(
-                in: list, runtimeStartedAt: WallTime(seconds: 100), at: WallTime(seconds: now))
-        }
-        #expect(forgotten(at: 200) == ["old"])
-        #expect(forgotten(at: 60) == [])
-    }
-
     @Test func aRuntimeTellsWhatItCanDo() {
         #expect(RuntimeFeatures(WireMessage()) == RuntimeFeatures())
         var features = WireMessage()

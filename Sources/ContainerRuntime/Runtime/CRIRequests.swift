@@ -23,6 +23,7 @@ extension Runtime_V1_PodSandboxConfig {
         portMappings = sandbox.portMappings.map(Runtime_V1_PortMapping.init)
         labels = sandbox.labels
         annotations = sandbox.annotations
+        annotations[RuntimeClient.snapshotLabel] = "true"
         linux = .with {
             $0.cgroupParent = sandbox.cgroupParent
             $0.sysctls = sandbox.sysctls
@@ -125,6 +126,7 @@ extension Runtime_V1_ContainerConfig {
         for device in container.devices { add(8, WireMessage(device)) }
         labels = container.labels
         annotations = container.annotations
+        annotations[RuntimeClient.snapshotLabel] = "true"
         logPath = container.logPath
         stdin = container.stdin
         stdinOnce = container.stdinOnce

@@ -4,7 +4,9 @@ import Glibc
 import HostSystem
 
 extension RuntimeClient {
-    private static let leases = "containerd.services.leases.v1.Leases"
+    /// Marks the snapshots of podmesh's sandboxes and containers: containerd copies annotations
+    /// with this prefix to the snapshot's labels. Its leases have random names, like anybody's.
+    static let snapshotLabel: String = "containerd.io/snapshot/podmesh"
 
     /// Ends what a runtime that was killed had reserved while it made containers: each lease would
     /// keep their file systems for a day.
@@ -14,33 +16,66 @@ extension RuntimeClient {
         guard stat(endpoint, &socket) == 0 else { return }
         let startedAt = WallTime(
             seconds: Int64(socket.st_mtim.tv_sec), nanoseconds: Int32(socket.st_mtim.tv_nsec))
-        let options = CallOptions.within(.now + .seconds(5))
-        let answer = try? await connection.call(
-            Self.leases, "List", WireMessage(), metadata: Self.containerdMetadata, options)
-        let leases = answer ?? WireMessage()
-        for id in Self.forgottenLeases(in: leases, runtimeStartedAt: startedAt, at: .now) {
+        for id in (try? await forgottenLeases(runtimeStartedAt: startedAt, at: .now)) ?? [] {
             var request = WireMessage()
             request.append(1, id)
             // Without this the runtime collects what nobody holds any more only after many changes.
             request.append(2, 1)
-            _ = try? await connection.call(
-                Self.leases, "Delete", request, metadata: Self.containerdMetadata, options)
+            _ = try? await callContainerd("leases.v1.Leases", "Delete", request)
         }
     }
 
-    /// The leases of a list that are older than the runtime's start.
-    package static func forgottenLeases(
-        in list: WireMessage, runtimeStartedAt start: WallTime, at now: WallTime
-    ) -> [String] {
+    /// The leases from before the runtime's start under which it made a snapshot for podmesh.
+    package func forgottenLeases(
+        runtimeStartedAt start: WallTime, at now: WallTime
+    ) async throws -> [String] {
         // The clock was set back: what is being made now would look old.
         guard start <= now else { return [] }
-        return list.messages(1).compactMap { lease in
-            let (id, time) = (lease.text(1), lease.message(2))
-            let madeAt = WallTime(
-                seconds: Int64(clamping: time.number(1)),
-                nanoseconds: Int32(clamping: time.number(2)))
-            // Images that are mounted as volumes have leases with the paths of their folders.
-            return !id.hasPrefix("/") && madeAt < start ? id : nil
+        var forgotten: [String] = []
+        for lease in try await callContainerd("leases.v1.Leases", "List", .init()).messages(1) {
+            let madeAt: WallTime = WallTime(timestamp: lease.message(2))
+            // The runtime's own leases expire; this spares a look at most others.
+            guard madeAt < start, lease.map(3)["containerd.io/gc.expire"] != nil,
+                let snapshot = try? await onlySnapshot(heldBy: lease.text(1)),
+                snapshot.map(6)[Self.snapshotLabel] != nil,
+                // A lease that is younger than the snapshot is somebody else's hold on it.
+                madeAt <= WallTime(timestamp: snapshot.message(4))
+            else { continue }
+            forgotten.append(lease.text(1))
         }
+        return forgotten
+    }
+
+    /// The snapshot's `Info`; nil when the lease holds anything but one snapshot.
+    private func onlySnapshot(heldBy lease: String) async throws -> WireMessage? {
+        var request: WireMessage = WireMessage()
+        request.append(1, lease)
+        let held: [WireMessage] =
+            try await callContainerd("leases.v1.Leases", "ListResources", request).messages(1)
+        let prefix: String = "snapshots/"
+        guard held.count == 1, let resource = held.first, resource.text(2).hasPrefix(prefix) else {
+            return nil
+        }
+        request = WireMessage()
+        request.append(1, String(resource.text(2).dropFirst(prefix.count)))
+        request.append(2, resource.text(1))
+        return try await callContainerd("snapshots.v1.Snapshots", "Stat", request).message(1)
+    }
+
+    /// Calls one of containerd's own services.
+    package func callContainerd(
+        _ service: String, _ method: String, _ request: WireMessage
+    ) async throws -> WireMessage {
+        try await connection.call(
+            "containerd.services.\(service)", method, request, metadata: Self.containerdMetadata,
+            .within(.now + .seconds(5)))
+    }
+}
+
+extension WallTime {
+    fileprivate init(timestamp: WireMessage) {
+        self.init(
+            seconds: Int64(clamping: timestamp.number(1)),
+            nanoseconds: Int32(clamping: timestamp.number(2)))
     }
 }
