@@ -6,10 +6,11 @@ import NIOHTTP1
 import NIOSSL
 import OutboundHTTP
 
-/// Asks webhooks, one connection a question.
+/// Calls webhooks, on connections that stay open for later calls.
 package final class WebhookClient: Sendable {
     /// By the authorities that they trust, whose certificates take long to read.
     private let contexts = NIOLockedValueBox<[String: NIOSSLContext]>([:])
+    private let pool: ConnectionPool = ConnectionPool()
 
     private static let contextsMax = 64
     private static let answerBytesMax = 4 * 1024 * 1024
@@ -24,7 +25,7 @@ package final class WebhookClient: Sendable {
                     host: call.host, port: call.port, context: try context(for: call.authorities),
                     serverName: isAddress ? nil : call.serverName),
                 timeout: .nanoseconds(call.timeout.nanoseconds),
-                answerBytesMax: Self.answerBytesMax)
+                answerBytesMax: Self.answerBytesMax, pool: pool)
             let headers = [
                 ("host", call.serverName), ("accept", "application/json"),
                 ("content-type", "application/json"),

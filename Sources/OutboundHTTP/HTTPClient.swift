@@ -5,11 +5,21 @@ import NIOPosix
 package import NIOSSL
 
 /// A client for one request and its complete answer: what the command line and a newcomer need.
-package struct HTTPClient {
-    package enum Target {
+package struct HTTPClient: Sendable {
+    package enum Target: Sendable, Equatable {
         case socket(String)
         /// Without a server's name the certificate is to hold its address, if the context asks.
         case tls(host: String, port: Int, context: NIOSSLContext, serverName: String? = nil)
+
+        /// Whether a connection to one serves the other: it was verified by the same context.
+        package static func == (left: Target, right: Target) -> Bool {
+            switch (left, right) {
+            case (.socket(let left), .socket(let right)): left == right
+            case let (.tls(host, port, context, name), .tls(host2, port2, context2, name2)):
+                (host, port) == (host2, port2) && context === context2 && name == name2
+            default: false
+            }
+        }
     }
 
     package typealias Method = HTTPMethod
@@ -27,44 +37,76 @@ package struct HTTPClient {
     package let target: Target
     package var timeout = TimeAmount.seconds(10)
     var answerBytesMax = 64 * 1024 * 1024
+    private let pool: ConnectionPool?
 
+    /// - Parameter pool: keeps connections for later requests, which must be safe to send twice.
     package init(
-        target: Target, timeout: TimeAmount = .seconds(10), answerBytesMax: Int = 64 * 1024 * 1024
+        target: Target, timeout: TimeAmount = .seconds(10), answerBytesMax: Int = 64 * 1024 * 1024,
+        pool: ConnectionPool? = nil
     ) {
         self.target = target
         self.timeout = timeout
         self.answerBytesMax = answerBytesMax
+        self.pool = pool
     }
 
     package func request(
         _ method: HTTPMethod, _ path: String, headers: [(String, String)] = [],
         body: [UInt8] = []
     ) async throws -> Response {
-        let group = NIOSingletons.posixEventLoopGroup
-        let promise = group.any().makePromise(of: Response.self)
-        let channel: any Channel
-        do {
-            channel = try await connect(group, promise)
-        } catch {
-            promise.fail(error)
-            throw error
-        }
         var head = HTTPRequestHead(version: .http1_1, method: method, uri: path)
         head.headers = HTTPHeaders(headers)
         if !head.headers.contains(name: "host") {
             head.headers.add(name: "host", value: "podmesh")
         }
-        head.headers.replaceOrAdd(name: "connection", value: "close")
+        if pool == nil { head.headers.replaceOrAdd(name: "connection", value: "close") }
         head.headers.replaceOrAdd(name: "content-length", value: String(body.count))
-        channel.send(head, body)
-        let deadline = channel.eventLoop.scheduleTask(in: timeout) {
+        let deadline: NIODeadline = .now() + timeout
+        if let pool, let channel = pool.take(for: target) {
+            do {
+                return try await exchange(head, body, on: channel, by: deadline)
+            } catch {
+                // If the server is gone, each of the others would cost a request its whole time.
+                pool.closeAll(to: target)
+                // A server may close an idle connection just as a request is sent on it.
+                guard error is ClosedBeforeResponse else { throw error }
+            }
+        }
+        do {
+            return try await exchange(head, body, on: connect(by: deadline), by: deadline)
+        } catch let error as ClosedBeforeResponse {
+            throw error.cause
+        }
+    }
+
+    /// Sends one request, and then closes the connection or gives it to the pool.
+    private func exchange(
+        _ head: HTTPRequestHead, _ body: [UInt8], on channel: any Channel, by deadline: NIODeadline
+    ) async throws -> Response {
+        let promise: EventLoopPromise<Collected> = channel.eventLoop.makePromise()
+        let timer: Scheduled<Void> = channel.eventLoop.scheduleTask(deadline: deadline) {
             promise.fail(ChannelError.connectTimeout(timeout))
         }
-        defer {
-            deadline.cancel()
-            channel.close(promise: nil)
+        defer { timer.cancel() }
+        channel.eventLoop.execute {
+            guard let collector = try? channel.pipeline.syncOperations.handler(
+                type: ResponseCollector.self)
+            else { return promise.fail(ClosedBeforeResponse(cause: ChannelError.eof)) }
+            collector.expect(promise, bytesMax: answerBytesMax)
+            channel.send(head, body)
         }
-        return try await promise.futureResult.get()
+        do {
+            let (response, isKeepAlive): Collected = try await promise.futureResult.get()
+            if let pool, isKeepAlive {
+                pool.keep(channel, for: target)
+            } else {
+                channel.close(promise: nil)
+            }
+            return response
+        } catch {
+            channel.close(promise: nil)
+            throw error
+        }
     }
 
     /// Why there is no answer, in the system's words where it has some.
@@ -80,11 +122,9 @@ package struct HTTPClient {
         }
     }
 
-    private func connect(
-        _ group: any EventLoopGroup, _ promise: EventLoopPromise<Response>
-    ) async throws -> any Channel {
-        let (target, bytesMax) = (target, answerBytesMax)
-        let bootstrap = ClientBootstrap(group: group).connectTimeout(timeout)
+    private func connect(by deadline: NIODeadline) async throws -> any Channel {
+        let bootstrap = ClientBootstrap(group: NIOSingletons.posixEventLoopGroup)
+            .connectTimeout(deadline - .now())
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
@@ -93,8 +133,7 @@ package struct HTTPClient {
                             NIOSSLClientHandler(context: context, serverHostname: serverName))
                     }
                     try pipeline.addHTTPClientHandlers()
-                    try pipeline.addHandler(
-                        ResponseCollector(promise: promise, bytesMax: bytesMax))
+                    try pipeline.addHandler(ResponseCollector())
                 }
             }
         switch target {
@@ -118,35 +157,57 @@ extension Channel {
     }
 }
 
+private typealias Collected = (response: HTTPClient.Response, isKeepAlive: Bool)
+
+private struct ClosedBeforeResponse: Error {
+    let cause: any Error
+}
+
+/// Collects the responses of a connection, one after the other.
 private final class ResponseCollector: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
 
-    private let promise: EventLoopPromise<HTTPClient.Response>
-    private let bytesMax: Int
-    private var response = HTTPClient.Response(code: 0, body: [])
+    private var promise: EventLoopPromise<Collected>?
+    private var bytesMax: Int = 0
+    private var head: HTTPResponseHead?
+    private var body: [UInt8] = []
+    /// Why the connection is of no more use.
+    private var failure: (any Error)?
 
     struct AnswerTooLarge: Error {}
 
-    init(promise: EventLoopPromise<HTTPClient.Response>, bytesMax: Int) {
+    func expect(_ promise: EventLoopPromise<Collected>, bytesMax: Int) {
         self.promise = promise
         self.bytesMax = bytesMax
+        if let failure { fail(failure) }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head):
-            response.code = Int(head.status.code)
+            self.head = head
         case .body(let buffer):
-            response.body.append(contentsOf: buffer.readableBytesView)
-            if response.body.count > bytesMax { promise.fail(AnswerTooLarge()) }
+            body.append(contentsOf: buffer.readableBytesView)
+            if body.count > bytesMax { fail(AnswerTooLarge()) }
         case .end:
-            promise.succeed(response)
+            guard let head = head.take() else { return }
+            let response = HTTPClient.Response(code: Int(head.status.code), body: body)
+            body = []
+            promise.take()?.succeed((response, head.isKeepAlive))
         }
     }
 
-    func channelInactive(context: ChannelHandlerContext) { promise.fail(ChannelError.eof) }
+    func channelInactive(context: ChannelHandlerContext) { fail(ChannelError.eof) }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { promise.fail(error) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        fail(error)
+        context.close(promise: nil)
+    }
+
+    private func fail(_ error: any Error) {
+        failure = failure ?? error
+        promise.take()?.fail(head == nil ? ClosedBeforeResponse(cause: error) : error)
+    }
 }
 
 extension TLSConfiguration {

@@ -15,7 +15,7 @@ import PKI
 ///
 /// `/hello` is answered with `hello` and `/count` with the number of bytes of the body; `/stream`
 /// gets a first piece and stays open. `/silence` gets no answer, `/long` a very long one, and what
-/// is below `/api` its path.
+/// is below `/api` its path. `/port` gets the client's port.
 final class TestServer: Sendable {
     let port: Int
     /// Who signs the server's certificate, in PEM.
@@ -64,6 +64,9 @@ final class TestServer: Sendable {
             case "/count":
                 exchange.respond(
                     code: 200, headers: [], body: Array(String(request.body.count).utf8))
+            case "/port":
+                let port = exchange.channel.remoteAddress?.port ?? 0
+                exchange.respond(code: 200, headers: [], body: Array(String(port).utf8))
             case let uri where uri.hasPrefix("/api/"):
                 exchange.respond(code: 200, headers: [], body: Array(uri.utf8))
             default:
