@@ -110,8 +110,8 @@ enum DeviceRules {
 
     static func validateBindingConditions(of device: JSON, _ v: inout Validation) {
         let (ready, failed): (String, String) = ("bindingConditions", "bindingFailureConditions")
-        v.each(ready, of: device, max: 4, uniqueBy: { $0 }) { _, _ in }
-        v.each(failed, of: device, max: 4, uniqueBy: { $0 }) { v, type in
+        v.each(ready, of: device, max: 4, uniqueBy: \.self) { _, _ in }
+        v.each(failed, of: device, max: 4, uniqueBy: \.self) { v, type in
             guard device.list(ready).contains(type) else { return }
             v.invalid(type, "\(failed) must not overlap with \(ready)")
         }

@@ -32,7 +32,7 @@ enum ResourceClaimRules {
         let devices: JSON = spec["devices"] ?? [:]
         let names: RequestNames = RequestNames(of: spec)
         v.at("devices") { v in
-            v.each("requests", of: devices, max: 32, uniqueBy: { $0["name"] }) {
+            v.each("requests", of: devices, max: 32, uniqueBy: \.["name"]) {
                 validate(request: $1, &$0)
             }
             v.each("constraints", of: devices, max: 32) { v, constraint in
@@ -53,7 +53,7 @@ enum ResourceClaimRules {
         case (_?, _?): v.invalid(nil, rule + ", but multiple fields are set")
         case (let exact?, nil): v.at("exactly") { validate(alternative: exact, &$0) }
         case (nil, _?):
-            v.each("firstAvailable", of: request, max: 8, uniqueBy: { $0["name"] }) {
+            v.each("firstAvailable", of: request, max: 8, uniqueBy: \.["name"]) {
                 validate(alternative: $1, &$0)
             }
         }
@@ -110,6 +110,6 @@ struct RequestNames {
     }
 
     func validateList(in owner: JSON, _ v: inout Validation) {
-        v.each("requests", of: owner, max: 32, uniqueBy: { $0 }) { validate($1, &$0) }
+        v.each("requests", of: owner, max: 32, uniqueBy: \.self) { validate($1, &$0) }
     }
 }

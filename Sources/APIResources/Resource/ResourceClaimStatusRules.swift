@@ -44,9 +44,8 @@ enum ResourceClaimStatusRules {
             ResourceV1.claimStatus.validateFields(of: declared, &v)
             validateReservations(of: claim, before: before, &v)
             let known: Set<String> = allocated(in: status)
-            v.each("devices", of: status, max: resultsMax, uniqueBy: { .string(identity(of: $0)) })
-            {
-                v, device in
+            let key: (JSON) -> JSON? = { .string(identity(of: $0)) }
+            v.each("devices", of: status, max: resultsMax, uniqueBy: key) { v, device in
                 if !known.contains(identity(of: device)) {
                     v.invalid(device["device"], "must be an allocated device in the claim")
                 }
@@ -66,7 +65,7 @@ enum ResourceClaimStatusRules {
     private static func validateReservations(of claim: JSON, before: JSON, _ v: inout Validation) {
         let status: JSON = claim["status"] ?? [:]
         let isDeleted: Bool = claim["metadata"]?["deletionTimestamp"] != nil
-        v.each("reservedFor", of: status, max: 256, uniqueBy: { $0["uid"] }) { v, consumer in
+        v.each("reservedFor", of: status, max: 256, uniqueBy: \.["uid"]) { v, consumer in
             if isDeleted, !before.list("reservedFor").contains(consumer) {
                 v.forbidden("new entries may not be added while `deletionTimestamp` is set")
             }
@@ -107,7 +106,7 @@ enum ResourceClaimStatusRules {
         v.at("networkData") { v in
             v.limit("interfaceName", of: network, toBytes: 256)
             v.limit("hardwareAddress", of: network, toBytes: 128)
-            v.each("ips", of: network, max: 16, uniqueBy: { $0 }) { v, address in
+            v.each("ips", of: network, max: 16, uniqueBy: \.self) { v, address in
                 guard AddressBlock(address.string ?? "") == nil else { return }
                 v.invalid(address, "must be an address in CIDR form, such as 10.9.8.7/24")
             }

@@ -27,10 +27,10 @@ enum ResourceSliceRules {
         let isAdvanced: Bool = spec.list("devices").contains {
             $0["taints"] != nil || $0["consumesCounters"] != nil
         }
-        v.each("devices", of: spec, max: isAdvanced ? 64 : 128, uniqueBy: { $0["name"] }) {
+        v.each("devices", of: spec, max: isAdvanced ? 64 : 128, uniqueBy: \.["name"]) {
             validate(device: $1, namesNodes: spec.flag(perDevice), &$0)
         }
-        v.each("sharedCounters", of: spec, max: 8, uniqueBy: { $0["name"] }) {
+        v.each("sharedCounters", of: spec, max: 8, uniqueBy: \.["name"]) {
             validateCounters(of: $1, &$0)
         }
     }
@@ -73,7 +73,7 @@ enum ResourceSliceRules {
             }
         }
         v.each("taints", of: device, max: 16) { _, _ in }
-        v.each("consumesCounters", of: device, max: 2, uniqueBy: { $0["counterSet"] }) {
+        v.each("consumesCounters", of: device, max: 2, uniqueBy: \.["counterSet"]) {
             validateCounters(of: $1, &$0)
         }
         if namesNodes {
