@@ -9,7 +9,7 @@ import Testing
     /// of another type that is not there; and what is said of it.
     private func fate(
         _ resource: Resource, in namespace: String, ownerKind: String = "ConfigMap",
-        ownerName: String = "owner"
+        ownerName: String = "owner", ownerVersion: String = "v1"
     ) -> (stays: Bool, messages: [String]) {
         var cluster = ControlHarness.cluster()
         let key = ObjectKey(resource, namespace: namespace, name: "dependent")
@@ -19,8 +19,8 @@ import Testing
             let isThere = ownerKind == "ConfigMap"
             let uid = isThere ? owner["metadata"]?["uid"] ?? "" : "gone"
             let reference: JSON = [
-                "apiVersion": "v1", "kind": .string(ownerKind), "name": .string(ownerName),
-                "uid": uid,
+                "apiVersion": .string(ownerVersion), "kind": .string(ownerKind),
+                "name": .string(ownerName), "uid": uid,
             ]
             var metadata: JSON = ["name": "dependent", "ownerReferences": [reference]]
             if !namespace.isEmpty { metadata["namespace"] = .string(namespace) }
@@ -60,6 +60,12 @@ import Testing
     @Test func anOwnerOfAnUnknownTypeMayExist() {
         #expect(fate(.secrets, in: "default", ownerKind: "Rollout").stays)
         #expect(!fate(.secrets, in: "default", ownerKind: "Secret").stays)
+    }
+
+    @Test(arguments: ["DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice"])
+    func `the kinds of devices own and are owned`(kind: String) {
+        let version = "resource.k8s.io/v1"
+        #expect(!fate(.resourceClaims, in: "default", ownerKind: kind, ownerVersion: version).stays)
     }
 
     @Test(arguments: 1...5 as ClosedRange<UInt64>)

@@ -56,6 +56,11 @@ import Testing
         ),
         ("system:kube-scheduler", "", "pods/finalizers", "update"),
         ("system:kube-scheduler", "resource.k8s.io", "resourceslices", "get list watch"),
+        ("system:kube-scheduler", "resource.k8s.io", "resourceclaims/binding", "patch update"),
+        (
+            "system:kube-scheduler", "resource.k8s.io", "resourceclaims",
+            "create delete get list patch update watch"
+        ),
         (
             "system:kube-scheduler", "coordination.k8s.io", "leasecandidates",
             "create delete deletecollection get list patch update watch"

@@ -129,6 +129,8 @@ extension DefaultRoles {
         rule(
             ["patch", "update"] + read, groups: ["resource.k8s.io"],
             ["resourceclaims", "resourceclaims/status"]),
+        rule(["create", "delete"], groups: ["resource.k8s.io"], ["resourceclaims"]),
+        rule(["patch", "update"], groups: ["resource.k8s.io"], ["resourceclaims/binding"]),
     ]
 
     private static let managerRules: [JSON] = [

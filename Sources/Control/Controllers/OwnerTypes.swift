@@ -22,7 +22,8 @@ enum OwnerTypes {
         .roleBindings, .roles, .runtimeClasses, .secrets, .serviceAccounts, .serviceCIDRs,
         .services, .statefulSets, .storageClasses, .validatingAdmissionPolicies,
         .validatingAdmissionPolicyBindings, .validatingWebhookConfigurations, .volumeAttachments,
-        .volumeAttributesClasses,
+        .volumeAttributesClasses, .deviceClasses, .resourceClaims, .resourceClaimTemplates,
+        .resourceSlices,
     ]
 
     private static let resources = Dictionary(
