@@ -44,6 +44,13 @@ package struct Pod: KubernetesObject {
     }
     package var volumes: [JSON] { spec["volumes"]?.array ?? [] }
 
+    /// Why no node can run a Pod that requests devices; nil for other Pods.
+    package var missingDevices: String? {
+        guard spec["resourceClaims"]?.array?.isEmpty == false else { return nil }
+        return "podmesh does not allocate ResourceClaims; recreate the Pod without "
+            + "spec.resourceClaims"
+    }
+
     /// Succeeded and Failed Pods never run again.
     package var isFinished: Bool { phase == "Succeeded" || phase == "Failed" }
     package var isReady: Bool { condition("Ready")?.isTrue ?? false }

@@ -150,6 +150,16 @@ import Testing
                 == "0/2 nodes are available: pod affinity terms conflict. not found")
     }
 
+    @Test func `a Pod with a ResourceClaim stays Pending and is told why`() {
+        let pod = Self.pod(["resourceClaims": [["name": "gpu", "resourceClaimName": "a"]]])
+        #expect(
+            Self.message(nodes: [Self.node("a")], pod: pod)
+                == "0/1 nodes are available: 1 node(s) cannot provide devices (podmesh does not "
+                + "allocate ResourceClaims; recreate the Pod without spec.resourceClaims). no new "
+                + "claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not "
+                + "helpful for scheduling.")
+    }
+
     @Test func `a hundredth more that is free decides`() {
         let nodes = [Self.node("a", cpu: "10"), Self.node("b", cpu: "10")]
         let pods = [

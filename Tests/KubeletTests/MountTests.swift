@@ -122,6 +122,16 @@ import Testing
         #expect(world.events.contains { $0 == ("FailedCreatePodSandBox", text) })
     }
 
+    @Test func `a bound Pod with a ResourceClaim does not start without its device`() {
+        let claim: JSON = ["name": "gpu", "resourceClaimName": "a"]
+        let world = start(makePod(spec: ["resourceClaims": [claim]]))
+        #expect(world.sandboxes.isEmpty)
+        #expect(world.pod("web")?.phase == "Pending")
+        let text = "Failed to create pod sandbox: podmesh does not allocate ResourceClaims; "
+            + "recreate the Pod without spec.resourceClaims"
+        #expect(world.events.contains { $0 == ("FailedCreatePodSandBox", text) })
+    }
+
     @Test func `the handler of the RuntimeClass reaches the runtime`() {
         let key = ObjectKey(.runtimeClasses, name: "sealed")
         let world = start(

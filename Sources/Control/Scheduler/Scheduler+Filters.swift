@@ -11,6 +11,9 @@ extension Scheduler {
         func refusal(_ reason: String) -> [Explain.Refusal] {
             [Explain.Refusal(reason, isResolvable: false)]
         }
+        if let reason: String = pod.pod.missingDevices {
+            return refusal("node(s) cannot provide devices (\(reason))")
+        }
         let tolerations = pod.pod.tolerations
         if node.isUnschedulable {
             let taint = Taint(key: WellKnownTaint.unschedulable, effect: "NoSchedule")
