@@ -90,7 +90,7 @@ extension DaemonCore {
             watches.expectAnswer(under: number, audience)
             for call in calls { out.append(.callWebhook(number, call)) }
         case .fails(let error):
-            out.append(.watchBytes(told, WatchStream.error(error)))
+            out.append(.watchBytes(told, watches.error(error, for: audience)))
             for ticket in told {
                 watches.remove(ticket)
                 out.append(.endWatch(ticket))

@@ -210,6 +210,11 @@ struct WatchTable: Sendable {
         return audiences[entry.audience]?.stream.bookmark(revision) ?? []
     }
 
+    /// The ERROR event in the format of an audience.
+    func error(_ error: StatusError, for audience: UInt64) -> [UInt8] {
+        audiences[audience]?.stream.error(error) ?? []
+    }
+
     mutating func reschedule(_ ticket: Ticket, nextBookmark: Instant?) {
         entries[ticket]?.nextBookmark = nextBookmark
         if let entry = entries[ticket] { schedule(ticket, entry) }

@@ -105,6 +105,7 @@ final class APIFront: HTTPRequestReceiver {
         apiRequest.repetitions = repetitions
         apiRequest.knownTag = request.header("if-none-match")
         if apiRequest.isReadByPerson { exchange.isReadByPerson = true }
+        if apiRequest.prefersProtobuf { exchange.prefersProtobuf = true }
         apiRequest.reviewedClaims = apiRequest.reviewedToken.flatMap(claims(of:))
         evaluate(apiRequest, request, exchange)
     }

@@ -279,7 +279,8 @@ extension DaemonShell {
         let agreement = WebSocketConnection.agree(
             on: client.request, protocols: WebSocketConnection.protocols(of: client.request),
             unnamed: "")
-        if let agreement { client.exchange.speak(agreement, .lines) }
+        let isProtobuf: Bool = contentType == ProtobufEnvelope.streamMediaType
+        if let agreement { client.exchange.speak(agreement, isProtobuf ? .frames : .lines) }
         client.exchange.beginStream(
             code: 200, headers: [("content-type", contentType), HTTPExchange.cacheControl])
     }

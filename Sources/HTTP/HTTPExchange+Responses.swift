@@ -7,6 +7,7 @@ extension HTTPExchange {
     package static let cacheControl = ("Cache-Control", "no-cache, private")
 
     package func respond(_ response: APIResponse) {
+        let response: APIResponse = prefersProtobuf ? response.inProtobuf : response
         respond(code: response.code, headers: Self.headers(of: response), body: response.sentBody)
     }
 
@@ -16,6 +17,7 @@ extension HTTPExchange {
     package func respond(
         encodingHere response: APIResponse, onTaken: @escaping @Sendable () -> Void
     ) {
+        let response: APIResponse = prefersProtobuf ? response.inProtobuf : response
         let answer = encode(
             code: response.code, headers: Self.headers(of: response), body: response.sentBody)
         channel.eventLoop.execute { [self] in

@@ -39,12 +39,19 @@ package final class HTTPExchange: Sendable {
         /// The code of the answer, once it has begun.
         var code: Int?
         var isReadByPerson = false
+        var prefersProtobuf: Bool = false
     }
 
     /// Whether a person reads the answer, who wants JSON over several lines.
     package var isReadByPerson: Bool {
         get { state.withLockedValue { $0.isReadByPerson } }
         set { state.withLockedValue { $0.isReadByPerson = newValue } }
+    }
+
+    /// Whether responses of the Kubernetes API are converted to protobuf.
+    package var prefersProtobuf: Bool {
+        get { state.withLockedValue { $0.prefersProtobuf } }
+        set { state.withLockedValue { $0.prefersProtobuf = newValue } }
     }
 
     /// Headers that the answer will carry whatever it is.

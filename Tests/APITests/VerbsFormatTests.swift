@@ -66,7 +66,8 @@ struct VerbsFormatTests {
         var harness = try VerbsHarness()
         let types =
             query.isEmpty
-            ? "application/json, application/yaml" : "application/json;stream=watch"
+            ? "application/json, application/yaml, application/vnd.kubernetes.protobuf"
+            : "application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
         let status = try harness.expect(.get, path + query, code: 406, accept: accept)
         #expect(
             status["message"]?.string == "only the following media types are accepted: \(types)")

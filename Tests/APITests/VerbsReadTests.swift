@@ -240,7 +240,8 @@ struct VerbsReadTests {
             try harness.expect(.get, maps, code: 200, accept: both)["kind"]?.string
                 == "ConfigMapList")
         let refused = try harness.expect(
-            .get, maps, code: 406, accept: "application/vnd.kubernetes.protobuf")
+            .get, maps, code: 406,
+            accept: "application/vnd.kubernetes.protobuf;as=Table;g=meta.k8s.io;v=v1")
         #expect(refused["reason"]?.string == "NotAcceptable")
         let yaml = try harness.run(harness.request(.get, maps, accept: "application/yaml"))
         #expect(yaml.contentType == "application/yaml")

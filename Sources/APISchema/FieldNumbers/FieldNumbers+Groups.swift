@@ -44,10 +44,12 @@ extension MessageNumbers {
             ["kind": 1, "apiVersion": 2, "name": 3, "uid": 4])
         MessageNumbers(.authentication, "SelfSubjectReview", ["metadata": 1, "status": 2])
         MessageNumbers(.authentication, "SelfSubjectReviewStatus", ["userInfo": 1])
-        MessageNumbers(.authentication, "TokenRequest", ["metadata": 1, "spec": 2])
+        MessageNumbers(.authentication, "TokenRequest", ["metadata": 1, "spec": 2, "status": 3])
         MessageNumbers(
             .authentication, "TokenRequestSpec",
             ["audiences": 1, "boundObjectRef": 3, "expirationSeconds": .kept(4)])
+        MessageNumbers(
+            .authentication, "TokenRequestStatus", ["token": 1, "expirationTimestamp": 2])
         MessageNumbers(
             .authentication, "TokenReview", ["metadata": 1, "spec": 2, "status": 3])
         MessageNumbers(.authentication, "TokenReviewSpec", ["token": 1, "audiences": 2])

@@ -18,6 +18,9 @@ extension MessageNumbers {
         MessageNumbers(.meta, "LabelSelector", ["matchLabels": 1, "matchExpressions": 2])
         MessageNumbers(.meta, "LabelSelectorRequirement", ["key": 1, "operator": 2, "values": 3])
         MessageNumbers(
+            .meta, "ListMeta",
+            ["selfLink": 1, "resourceVersion": 2, "continue": 3, "remainingItemCount": .kept(4)])
+        MessageNumbers(
             .meta, "ManagedFieldsEntry",
             [
                 "manager": 1, "operation": 2, "apiVersion": 3, "time": 4, "fieldsType": 6,
@@ -37,6 +40,14 @@ extension MessageNumbers {
                 "kind": 1, "name": 3, "uid": 4, "apiVersion": 5, "controller": .kept(6),
                 "blockOwnerDeletion": .kept(7),
             ])
+        MessageNumbers(.meta, "PartialObjectMetadata", ["metadata": 1])
         MessageNumbers(.meta, "Preconditions", ["uid": .kept(1), "resourceVersion": .kept(2)])
+        MessageNumbers(
+            .meta, "Status",
+            ["metadata": 1, "status": 2, "message": 3, "reason": 4, "details": 5, "code": 6])
+        MessageNumbers(.meta, "StatusCause", ["reason": 1, "message": 2, "field": 3])
+        MessageNumbers(
+            .meta, "StatusDetails",
+            ["name": 1, "group": 2, "kind": 3, "causes": 4, "retryAfterSeconds": 5, "uid": 6])
     }
 }

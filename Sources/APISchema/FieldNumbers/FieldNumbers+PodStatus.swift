@@ -38,6 +38,8 @@ extension MessageNumbers {
         MessageNumbers(
             .core, "PodResourceClaimStatus", ["name": 1, "resourceClaimName": .kept(2)])
         MessageNumbers(
+            .core, "NodeAllocatableResourceClaimStatus", ["resourceClaimName": 1, "containers": 2])
+        MessageNumbers(
             .core, "PodStatus",
             [
                 "phase": 1, "conditions": 2, "message": 3, "reason": 4, "hostIP": 5, "podIP": 6,
@@ -45,13 +47,17 @@ extension MessageNumbers {
                 "nominatedNodeName": 11, "podIPs": 12, "ephemeralContainerStatuses": 13,
                 "resize": 14, "resourceClaimStatuses": 15, "hostIPs": 16, "observedGeneration": 17,
                 "extendedResourceClaimStatus": 18, "allocatedResources": 19, "resources": 20,
+                "nodeAllocatableResourceClaimStatuses": 21,
             ])
         MessageNumbers(.core, "PodTemplateSpec", ["metadata": 1, "spec": 2])
-        MessageNumbers(.core, "ResourceHealth", ["resourceID": 1, "health": 2])
+        MessageNumbers(.core, "ResourceHealth", ["resourceID": 1, "health": 2, "message": .kept(6)])
         MessageNumbers(.core, "ResourceStatus", ["name": 1, "resources": 2])
         MessageNumbers(
             .core, "VolumeMountStatus",
-            ["name": 1, "mountPath": 2, "readOnly": 3, "recursiveReadOnly": .kept(4)])
+            [
+                "name": 1, "mountPath": 2, "readOnly": 3, "recursiveReadOnly": .kept(4),
+                "volumeStatus": 5,
+            ])
         MessageNumbers(.core, "VolumeStatus", ["image": 1])
     }
 }

@@ -113,6 +113,7 @@ extension MessageNumbers {
             .core, "PodResourceClaim",
             ["name": 1, "resourceClaimName": .kept(3), "resourceClaimTemplateName": .kept(4)])
         MessageNumbers(.core, "PodSchedulingGate", ["name": 1])
+        MessageNumbers(.core, "PodSchedulingGroup", ["podGroupName": .kept(1)])
         MessageNumbers(
             .core, "PodSecurityContext",
             [
@@ -138,7 +139,7 @@ extension MessageNumbers {
                 "preemptionPolicy": .kept(31), "overhead": 32, "topologySpreadConstraints": 33,
                 "ephemeralContainers": 34, "setHostnameAsFQDN": .kept(35), "os": 36,
                 "hostUsers": .kept(37), "schedulingGates": 38, "resourceClaims": 39,
-                "resources": 40, "hostnameOverride": .kept(41),
+                "resources": 40, "hostnameOverride": .kept(41), "schedulingGroup": 43,
             ])
         MessageNumbers(.core, "PreferredSchedulingTerm", ["weight": 1, "preference": 2])
         MessageNumbers(

@@ -12,6 +12,8 @@ package struct MessageNumbers: Sendable {
     let definitionName: String
     private let package: APIPackage
     private let entries: [UInt32: Entry]
+    /// By rising number, the order in which they are written.
+    package let ordered: [Entry]
 
     init(
         _ package: APIPackage, _ name: String, _ fields: KeyValuePairs<String, FieldNumber>
@@ -23,6 +25,7 @@ package struct MessageNumbers: Sendable {
             entries[number.number] = Entry(name: name, number: number)
         }
         self.entries = entries
+        ordered = entries.values.sorted { $0.number.number < $1.number.number }
     }
 
     /// Nil for a number that is unknown here, as those of newer clients may be.
@@ -66,7 +69,7 @@ package struct MessageNumbers: Sendable {
         return names
     }
 
-    /// Every message that may be part of a request's body, by ``definitionName``.
+    /// Every message that may be part of a request or response, by ``definitionName``.
     package static let all: [String: MessageNumbers] = {
         var all: [String: MessageNumbers] = [:]
         let messages = [
@@ -94,7 +97,7 @@ package enum FieldNumber: Sendable, ExpressibleByIntegerLiteral {
 
     package init(integerLiteral value: UInt32) { self = .plain(value) }
 
-    var number: UInt32 {
+    package var number: UInt32 {
         switch self {
         case .plain(let number), .kept(let number), .embedded(let number, _): number
         }

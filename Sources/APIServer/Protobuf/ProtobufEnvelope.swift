@@ -5,13 +5,13 @@ import Base
 package import JSON
 package import Objects
 
-/// A request body in `application/vnd.kubernetes.protobuf`, which client-go and with it kubectl
-/// send for built-in types: four magic bytes, then a `runtime.Unknown` with the type's name and the
+/// A body in `application/vnd.kubernetes.protobuf`, which client-go and with it kubectl
+/// use for built-in types: four magic bytes, then a `runtime.Unknown` with the type's name and the
 /// message (`k8s.io/apimachinery/pkg/runtime/serializer/protobuf`).
 package enum ProtobufEnvelope {
     package static let mediaType = "application/vnd.kubernetes.protobuf"
 
-    private static let magic: [UInt8] = [0x6B, 0x38, 0x73, 0x00]
+    static let magic: [UInt8] = [0x6B, 0x38, 0x73, 0x00]
 
     /// The document that the same client would have sent as JSON. Everything that judges JSON
     /// judges it too.
@@ -82,7 +82,7 @@ package enum ProtobufEnvelope {
         return (apiVersion, kind, message)
     }
 
-    private static func type(
+    static func type(
         _ apiVersion: String, _ kind: String, _ registry: ResourceRegistry
     ) -> ObjectSchema? {
         let stored = registry.definitions.first {

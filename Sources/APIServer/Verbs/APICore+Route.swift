@@ -115,7 +115,8 @@ extension APICore {
         _ evaluation: inout Evaluation
     ) throws(StatusError) -> APIResponse {
         guard request.method == .post else { throw StatusError.methodNotAllowed }
-        evaluation.format = try ResponseFormat(accept: request.accept, offer: .plain, query: query)
+        evaluation.format = try ResponseFormat(
+            accept: request.accept, offer: .plain, hasProtobuf: true, query: query)
         let options = try WriteOptions(
             query, userAgent: request.userAgent, kind: Self.optionsKind(request.method))
         let body = try body(of: request, as: kind.definition)
@@ -152,7 +153,8 @@ extension APICore {
         }
         let isWatch = request.method == .get && request.isWatch(of: target, query)
         evaluation.format = try ResponseFormat(
-            accept: request.accept, offer: isWatch ? .events : .objects, query: query)
+            accept: request.accept, offer: isWatch ? .events : .objects,
+            hasProtobuf: target.definition.custom == nil, query: query)
         if let text = target.definition.deprecation {
             evaluation.admissionWarnings = [text]
             evaluation.auditAnnotations = [

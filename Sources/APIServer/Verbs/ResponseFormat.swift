@@ -13,10 +13,21 @@ struct ResponseFormat: Sendable, Hashable {
         case partialMetadataList
         /// `apidiscovery.k8s.io/v2`
         case aggregatedDiscovery
+
+        /// Metadata has a protobuf form for every kind, and a Table has none.
+        fileprivate func allowsProtobuf(_ hasProtobuf: Bool) -> Bool {
+            switch self {
+            case .document: hasProtobuf
+            case .partialMetadata, .partialMetadataList: true
+            case .table, .aggregatedDiscovery: false
+            }
+        }
     }
 
     var shape: Shape = .document
     var isYAML = false
+    /// Only watches encode it here; whole responses stay JSON until the shell sends them.
+    var isProtobuf: Bool = false
     /// Whether the client knows tables and partial metadata as `meta.k8s.io/v1beta1`.
     var isBeta = false
 
@@ -32,12 +43,27 @@ struct ResponseFormat: Sendable, Hashable {
 
     /// The text of an answer that was made in this form.
     func write(_ json: JSON, into bytes: inout [UInt8]) {
-        guard isBeta else { return json.write(into: &bytes) }
+        versioned(json).write(into: &bytes)
+    }
+
+    /// One event of a watch: a line of JSON, or a protobuf frame.
+    func writeEvent(_ type: StaticString, _ object: JSON, into bytes: inout [UInt8]) {
+        if isProtobuf {
+            bytes += ProtobufEnvelope.frame(event: type.description, versioned(object))
+        } else {
+            bytes += "{\"type\":\"\(type)\",\"object\":".utf8
+            write(object, into: &bytes)
+            bytes += "}\n".utf8
+        }
+    }
+
+    private func versioned(_ json: JSON) -> JSON {
+        guard isBeta else { return json }
         var json = json
         json.renameMetaVersion()
         json.updateEach("items") { $0.renameMetaVersion() }
         json.updateEach("rows") { row in row.update("object") { $0.renameMetaVersion() } }
-        json.write(into: &bytes)
+        return json
     }
 
     /// A whole answer, which ends its line as those of Go's encoder do.
@@ -91,25 +117,37 @@ enum ResponseOffer: Sendable {
     case events
     case discovery
 
-    fileprivate var mediaTypes: String {
-        self == .events ? "application/json;stream=watch" : "application/json, application/yaml"
+    fileprivate func mediaTypes(hasProtobuf: Bool) -> String {
+        let types: [String] =
+            self == .events
+            ? ["application/json;stream=watch", ProtobufEnvelope.streamMediaType]
+            : ["application/json, application/yaml", ProtobufEnvelope.mediaType]
+        return types.dropLast(hasProtobuf ? 0 : 1).joined(separator: ", ")
     }
 }
 
 extension ResponseFormat {
     /// Picks the first media type of `Accept`, by weight and then by order, that is on offer.
-    /// Throws 406 when there is none. `application/vnd.kubernetes.protobuf` is not served, so a
-    /// client that lists JSON behind it gets JSON.
-    init(accept: String, offer: ResponseOffer, query: QueryParameters) throws(StatusError) {
+    /// Throws 406 when there is none. Protobuf comes last among those of its weight: objects are
+    /// stored as JSON, which costs nothing to serve.
+    ///
+    /// - Parameter hasProtobuf: whether the endpoint's own type has a protobuf form.
+    init(
+        accept: String, offer: ResponseOffer, hasProtobuf: Bool = false, query: QueryParameters
+    ) throws(StatusError) {
         // What nearly all clients say.
         if accept == "application/json" || accept == "*/*" { return }
+        if accept == "application/vnd.kubernetes.protobuf,application/json" { return }
         let ranges = accept.split(separator: ",").map(MediaRange.init)
             .enumerated().sorted {
-                ($1.element.weight, $0.offset) < ($0.element.weight, $1.offset)
+                ($1.element.weight, $0.element.cost, $0.offset)
+                    < ($0.element.weight, $1.element.cost, $1.offset)
             }
         if ranges.isEmpty { return }
         for (_, range) in ranges {
-            guard let format = Self.matching(range, offer: offer) else { continue }
+            guard let format = Self.matching(range, offer: offer),
+                !format.isProtobuf || format.shape.allowsProtobuf(hasProtobuf)
+            else { continue }
             self = format
             if case .table = shape, let include = query.first("includeObject") {
                 let name = include.isEmpty ? "Metadata" : include
@@ -125,7 +163,8 @@ extension ResponseFormat {
         }
         throw StatusError(
             .notAcceptable,
-            "only the following media types are accepted: \(offer.mediaTypes)")
+            "only the following media types are accepted: "
+                + offer.mediaTypes(hasProtobuf: hasProtobuf))
     }
 
     /// What `meta.k8s.io` calls them.
@@ -139,6 +178,7 @@ extension ResponseFormat {
         switch range.type {
         case "application/json", "*/*", "application/*": break
         case "application/yaml" where offer != .events: format.isYAML = true
+        case ProtobufEnvelope.mediaType: format.isProtobuf = true
         default: return nil
         }
         guard let target = range.parameters["as"] else {
@@ -173,6 +213,8 @@ struct MediaRange {
     var type = ""
     var parameters: [String: String] = [:]
     var weight = 1.0
+
+    fileprivate var cost: Int { type == ProtobufEnvelope.mediaType ? 1 : 0 }
 
     init(_ text: Substring) {
         for (index, part) in text.split(separator: ";").enumerated() {

@@ -9,7 +9,8 @@ package import Store
 /// The daemon answers with code 200, ``contentType`` and no length, sends
 /// ``initialEvents(_:)``, and then what ``event(for:)`` makes of each change of ``range`` after
 /// ``start``, in the order of revisions. When the Store has dropped changes that are still owed it
-/// sends ``expired(oldest:)`` and ends the answer. Every event is one line of JSON.
+/// sends ``expired(oldest:)`` and ends the answer. Every event is one line of JSON, or one
+/// protobuf frame.
 package struct WatchStream: Sendable {
     let filter: ObjectFilter
     let format: ResponseFormat
@@ -45,7 +46,9 @@ package struct WatchStream: Sendable {
     /// The one key whose changes concern the watch; nil when there are more.
     package var onlyKey: Key? { filter.onlyKey }
 
-    package var contentType: String { format.contentType }
+    package var contentType: String {
+        format.isProtobuf ? ProtobufEnvelope.streamMediaType : format.contentType
+    }
 
     /// Whether the client names a revision that it has seen, and is not shown all objects first.
     package var goesOn: Bool { !sendsInitialEvents }
@@ -130,7 +133,7 @@ package struct WatchStream: Sendable {
         _ document: Document, version: Revision?, in shared: inout SharedEvents
     ) -> [UInt8] {
         // What is shared is in the version that is stored.
-        let isShared = format.shape == .document && filter.definition.conversion == nil
+        let isShared = sendsStoredText && filter.definition.conversion == nil
         if isShared, let made = shared[keyPath: path] { return made }
         var output: [UInt8] = []
         let shown = shared.change.document == nil ? ended(document) : document
@@ -167,7 +170,7 @@ package struct WatchStream: Sendable {
 
     /// The last event of a watch whose next changes are compacted: the client must list again.
     package func expired(oldest: Revision) -> [UInt8] {
-        Self.error(tooOld(oldest: oldest))
+        error(tooOld(oldest: oldest))
     }
 
     func tooOld(oldest: Revision) -> StatusError {
@@ -175,28 +178,29 @@ package struct WatchStream: Sendable {
     }
 
     /// An ERROR event; the daemon ends the answer behind it.
-    package static func error(_ error: StatusError) -> [UInt8] {
-        var output = Array("{\"type\":\"ERROR\",\"object\":".utf8)
-        error.json.write(into: &output)
-        output.append(contentsOf: "}\n".utf8)
+    package func error(_ error: StatusError) -> [UInt8] {
+        var output: [UInt8] = []
+        format.writeEvent("ERROR", error.json, into: &output)
         return output
     }
+
+    private var sendsStoredText: Bool { format.shape == .document && !format.isProtobuf }
 
     private mutating func append(
         _ type: StaticString, _ document: Document, version: Revision?, to output: inout [UInt8]
     ) {
+        guard sendsStoredText else {
+            let version = version ?? document.modRevision
+            let json = document.json.withResourceVersion(version)
+            format.writeEvent(type, rendered(json, version), into: &output)
+            hasSentColumns = true
+            return
+        }
         output.reserveCapacity(output.count + document.bytes.count + 96)
         output.append(contentsOf: "{\"type\":\"".utf8)
         type.withUTF8Buffer { output.append(contentsOf: $0) }
         output.append(contentsOf: "\",\"object\":".utf8)
-        if format.shape == .document {
-            filter.definition.renderer.append(document, version: version, to: &output)
-        } else {
-            let version = version ?? document.modRevision
-            let json = document.json.withResourceVersion(version)
-            format.write(rendered(json, version), into: &output)
-            hasSentColumns = true
-        }
+        filter.definition.renderer.append(document, version: version, to: &output)
         output.append(contentsOf: "}\n".utf8)
     }
 
@@ -218,9 +222,7 @@ package struct WatchStream: Sendable {
             "kind": .string(resource.kind), "apiVersion": .string(resource.apiVersion),
             "metadata": metadata,
         ]
-        output.append(contentsOf: "{\"type\":\"BOOKMARK\",\"object\":".utf8)
-        format.write(rendered(object, revision), into: &output)
-        output.append(contentsOf: "}\n".utf8)
+        format.writeEvent("BOOKMARK", rendered(object, revision), into: &output)
     }
 }
 

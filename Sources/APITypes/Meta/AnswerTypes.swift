@@ -1,6 +1,6 @@
 package import APISchema
 
-/// The types of answers that are no stored documents. Only OpenAPI documents need them.
+/// The types of answers that are no stored documents. OpenAPI and protobuf need them.
 package enum AnswerTypes {
     private static let typeFields = [
         Field("apiVersion", .string, "Group and version of the type of this document."),
@@ -32,6 +32,12 @@ package enum AnswerTypes {
         Field("field", .string, "The path of the field that has it.")
         Field("message", .string, "What is wrong, for people.")
         Field("reason", .string, "What is wrong, in one word.")
+    }
+
+    package static let partialMetadata: ObjectSchema = ObjectSchema(
+        .meta, "PartialObjectMetadata", "The metadata of an object of any kind."
+    ) {
+        MetaV1.header
     }
 
     package static let watchEvent = ObjectSchema(

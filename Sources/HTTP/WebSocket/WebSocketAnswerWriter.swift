@@ -9,10 +9,14 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
     package enum Form {
         /// Each line is one, as text.
         case lines
+        /// Each frame is one, in binary and without the four bytes of its length.
+        case frames
         /// Each piece is one, as it is; an empty one says that the log begins.
         case binary
         /// The same in base64, as text.
         case base64
+
+        fileprivate var isText: Bool { self == .lines || self == .base64 }
 
         /// The forms of logs by the names of their protocols (`wsstream.Reader`).
         package static let ofLogs: KeyValuePairs<String, Form> = [
@@ -52,9 +56,9 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
         connection.begin(upgrade, isChunked: false)
         connection.becomeByteStream { channel in
             // What the client says is of no interest, but its pings and its goodbye are answered.
-            try WebSocketConnection.open(on: channel, isText: form != .binary).source.discard()
+            try WebSocketConnection.open(on: channel, isText: form.isText).source.discard()
         }
-        if form != .lines { send([ByteBuffer()], promise: nil) }
+        if form == .binary || form == .base64 { send([ByteBuffer()], promise: nil) }
     }
 
     func write(_ piece: StreamPiece, promise: EventLoopPromise<Void>?) {
@@ -62,6 +66,11 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
         case .lines:
             let lines = piece.body.readableBytesView.split(separator: UInt8(ascii: "\n"))
             send(lines.map { ByteBuffer($0) }, promise: promise)
+        case .frames:
+            var rest: ByteBuffer = piece.body
+            var frames: [ByteBuffer] = []
+            while let frame = rest.readLengthPrefixedSlice(as: UInt32.self) { frames.append(frame) }
+            send(frames, promise: promise)
         case .binary:
             send([piece.body], promise: promise)
         case .base64:
@@ -73,7 +82,7 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
     private func send(_ messages: [ByteBuffer], promise: EventLoopPromise<Void>?) {
         for (index, message) in messages.enumerated() {
             let frame = WebSocketFrame(
-                fin: true, opcode: form == .binary ? .binary : .text, data: message)
+                fin: true, opcode: form.isText ? .text : .binary, data: message)
             channel.write(frame, promise: index == messages.count - 1 ? promise : nil)
         }
         if messages.isEmpty { promise?.succeed() }

@@ -5,21 +5,20 @@ import Testing
 
 /// The table of field numbers and the schemas tell of the same fields.
 @Suite struct ProtobufTableTests {
-    /// Fields of the newest Kubernetes, and types of such fields, whose numbers are not known here.
-    /// Only statuses and features that are off by default have them.
+    /// Fields that Kubernetes 1.36 does not have, and types of such fields. Only statuses and
+    /// features that are off by default have them.
     private static let unnumbered: Set<String> = [
-        "NodeAllocatableMappedResources", "NodeAllocatableResourceClaimStatus",
-        "PodSchedulingGroup",
-        "NodeSystemInfo.runningInUserNamespace", "PodSpec.schedulingGroup",
-        "PodStatus.nodeAllocatableResourceClaimStatuses", "ResourceHealth.message",
-        "VolumeMountStatus.volumeStatus",
+        "NodeAllocatableMappedResources", "NodeAllocatableResourceClaimStatus.mapping",
+        "NodeSystemInfo.runningInUserNamespace",
     ]
 
     private static func types() -> [String: ObjectSchema] {
         var found: [String: ObjectSchema] = [:]
         var queue = ResourceRegistry.builtIn.definitions.map(\.schema) + BodyTypes.all
+        queue += [AnswerTypes.status, AnswerTypes.partialMetadata, AnswerTypes.tokenRequest]
         while let type = queue.popLast() {
-            guard found.updateValue(type, forKey: type.definitionName) == nil else { continue }
+            guard found[type.definitionName] == nil else { continue }
+            found[type.definitionName] = type
             queue += type.fields.compactMap { object(in: $0.schema) }
         }
         return found

@@ -62,12 +62,13 @@ def events(path, version, count, **parameters):
     return found
 
 
-def messages(path, protocols, count):
+def messages(path, protocols, count, accept="application/json"):
     """The first messages of a WebSocket; fewer when the server says goodbye earlier."""
     protocols = protocols.split()
     certificate, key = server.session.cert
     socket = websocket.create_connection(
         server.url.replace("https", "wss") + path, subprotocols=protocols, timeout=60,
+        header={"Accept": accept},
         sslopt={"certfile": certificate, "keyfile": key, "ca_certs": server.session.verify})
     try:
         expect(socket.getsubprotocol() == protocols[0], socket.getheaders())
@@ -317,6 +318,30 @@ def tokens_are_reviewed_in_protocol_buffers():
         "POST", "/apis/authentication.k8s.io/v1/tokenreviews", data=b"k8s\0" + review,
         headers={"Content-Type": "application/vnd.kubernetes.protobuf"})
     expect(answer.json()["status"].get("authenticated"), answer.text)
+
+
+@check
+def responses_and_watches_come_in_protocol_buffers():
+    protobuf = "application/vnd.kubernetes.protobuf"
+    accept = {"Accept": protobuf}
+    ask("POST", f"{CORE}/configmaps", {"metadata": {"name": "binary"}}, code=201)
+    bodies = {}
+    for path, code, kind in [
+            ("/binary", 200, b"ConfigMap"), ("", 200, b"ConfigMapList"), ("/none", 404, b"Status")]:
+        response = server.ask("GET", f"{CORE}/configmaps{path}", headers=accept)
+        expect(response.status_code == code, response.content)
+        expect(response.headers["Content-Type"] == protobuf, response.headers)
+        prefix = b"k8s\0" + field(1, field(1, b"v1") + field(2, kind))
+        expect(response.content.startswith(prefix), response.content)
+        bodies[kind] = response.content
+    event = field(1, b"ADDED") + field(2, field(1, bodies[b"ConfigMap"]))
+    watch = f"{CORE}/configmaps?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Dbinary"
+    response = server.ask("GET", watch, headers=accept)
+    expect(response.headers["Content-Type"] == f"{protobuf};stream=watch", response.headers)
+    expect(response.content == len(event).to_bytes(4, "big") + event, response.content)
+    found = messages(watch, "any.example", count=1, accept=protobuf)
+    expect(found == [event], found)
+    ask("DELETE", f"{CORE}/configmaps/binary")
 
 
 @check
