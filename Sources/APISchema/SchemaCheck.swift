@@ -150,7 +150,7 @@ extension Schema {
 
 extension JSON {
     /// Whether the value is that of a variable in Go to which nothing was assigned.
-    fileprivate var isZero: Bool {
+    var isZero: Bool {
         switch self {
         case .null, .bool(false), .integer(0): true
         case .string(let text): text.isEmpty

@@ -29,6 +29,7 @@ extension ResourceDefinition {
 enum APIServiceRules {
     /// Nobody need look whether this server answers.
     @Sendable static func prepareForCreate(_ document: inout JSON) {
+        if document["status"] == nil { document["status"] = [:] }
         guard document["spec"]?["service"] == nil else { return }
         var condition: JSON = ["type": "Available", "status": "True"]
         condition["lastTransitionTime"] = document["metadata"]?["creationTimestamp"]

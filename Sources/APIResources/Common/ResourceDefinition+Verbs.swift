@@ -148,7 +148,8 @@ extension ResourceDefinition {
         }
         if subresource == "status" {
             var kept = old
-            kept["status"] = document["status"]
+            // Go cannot leave out the status of a built-in type, so it would write back another.
+            kept["status"] = document["status"] ?? (custom == nil ? [:] : JSON?.none)
             kept["metadata"] = document["metadata"]
             for name in strategy.metadataKeptByStatus.union(["generation"]) {
                 kept[path: ["metadata", name]] = old["metadata"]?[name]

@@ -34,7 +34,11 @@ extension Evaluation {
             throw StatusError.notFound(target.resource, name)
         }
         try checkNamesVersion(document, target)
-        return try replace(current, current.json, with: document, target, warnings: warnings)
+        let old: JSON = current.json
+        if options.isOfClient, target.definition.custom == nil {
+            target.definition.schema.keepSpelling(&document, of: old)
+        }
+        return try replace(current, old, with: document, target, warnings: warnings)
     }
 
     /// Writes `document` in place of the current one, after all that an update checks.
