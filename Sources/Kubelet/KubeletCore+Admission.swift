@@ -19,11 +19,14 @@ extension KubeletCore {
         if let refusal = PodAdmission.refusal(of: new.pod, machine, configuration) {
             return refusal
         }
-        let others = order.compactMap { uid -> Pod? in
-            guard uid != new.uid, let pod = pods[uid], pod.isInAPI || pod.isStatic,
-                pod.isHoldingRoom, pod.failure == nil
-            else { return nil }
-            return pod.grantedPod
+        var others: [Pod] = []
+        for uid in order where uid != new.uid {
+            guard let pod = pods[uid] else { continue }
+            if pod.isHoldingRoom, pod.failure == nil {
+                others.append(pod.grantedPod)
+            } else if pod.isHoldingPorts, NodeFit.isPortTaken(of: new.pod, by: [pod.pod]) {
+                makingRoom[new.uid, default: []].append(uid)
+            }
         }
         let fit = NodeFit(machine: machine, podsMax: limits.podsMax, node: node.document)
         let shortages = fit.shortages(of: new.pod, beside: others)
@@ -57,16 +60,17 @@ extension KubeletCore {
             out.append(.mark("pod preempted for a critical one"))
             withPod(victim.uid, now, &out) { $0.giveWay(&$1) }
         }
-        makingRoom[new.uid] = victims.map(\.uid)
+        makingRoom[new.uid, default: []] += victims.map(\.uid)
         return nil
     }
 
-    /// Lets critical Pods start when those have ended that went for them.
+    /// Lets Pods start when those have ended whose resources or host ports they take over.
     mutating func settleRoom(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         guard !makingRoom.isEmpty else { return }
         for uid in makingRoom.keys.sorted() {
             let isMade = (makingRoom[uid] ?? []).allSatisfy { victim in
-                pods[victim].map { !$0.hasRunningContainers && !$0.isStarting } ?? true
+                guard let pod = pods[victim] else { return true }
+                return !pod.hasRunningContainers && !pod.isStarting && !pod.isHoldingPorts
             }
             guard isMade || pods[uid] == nil else { continue }
             makingRoom[uid] = nil
@@ -76,6 +80,11 @@ extension KubeletCore {
 }
 
 extension PodLifecycle {
+    /// A host port leads to a sandbox until that is stopped.
+    fileprivate var isHoldingPorts: Bool {
+        sandbox.phase != .none && sandbox.phase != .stopped && NodeFit.hasHostPorts(pod)
+    }
+
     /// The machine does not take the Pod (`rejectPod`).
     mutating func refuse(_ refusal: Failure, _ turn: inout PodTurn) {
         isRefused = true

@@ -154,7 +154,7 @@ extension KubeletCore {
         if pod.reportFencing(&turn) { out.append(.podFenced(pod.key)) }
         if pod.stage != stage || pod.needs != needs { areNeedsStale = true }
         if pod.stage != stage || pod.resize.isWishNew { areResizesStale = true }
-        pod.resize.isWishNew = false
+        if !pod.wishesToResize || node.machine == nil { pod.resize.isWishNew = false }
         for (operation, request) in turn.requests {
             let ticket = tickets.next()
             operations[ticket] = PendingOperation(uid: uid, operation: operation)
@@ -224,7 +224,7 @@ extension KubeletCore {
         guard let uid = pod.reportedUID, !pod.report.isWriting, !pod.report.isDeleting,
             pod.report.retry.isDue(turn.instant)
         else { return }
-        if !pod.report.isFrozen, !pod.isReadingMessage,
+        if !pod.report.isFrozen, !pod.isReadingMessage, !pod.resize.isWishNew,
             !pod.isAwaitedByClients(turn.instant, configuration.limits)
         {
             let status = pod.status(turn)

@@ -40,6 +40,36 @@ import Testing
         #expect(world.pod("third")?.isReady == true)
     }
 
+    @Test(arguments: [false, true])
+    func `a Pod gets the resources of a victim whose sandbox is still there`(isForced: Bool) {
+        let world = World()
+        world.sandboxStopLatency = .seconds(3)
+        world.apply(pod("victim", cpu: "1500m"))
+        world.run(for: .seconds(1))
+        if isForced { world.forceDelete("victim") } else { world.delete("victim") }
+        world.run(for: .seconds(1))
+        #expect(world.pod("victim")?.isFinished ?? true)
+        world.apply(pod("preemptor", cpu: "1500m"))
+        world.run(for: .seconds(1))
+        #expect(world.pod("preemptor")?.isReady == true)
+    }
+
+    @Test(arguments: [false, true])
+    func `a Pod waits for the host port of a victim`(isForced: Bool) {
+        let world = World()
+        world.sandboxStopLatency = .seconds(3)
+        world.apply(pod("victim", cpu: "100m", port: 80))
+        world.run(for: .seconds(1))
+        if isForced { world.forceDelete("victim") } else { world.delete("victim") }
+        world.run(for: .seconds(1))
+        world.apply(pod("preemptor", cpu: "100m", port: 80))
+        world.run(for: .seconds(1))
+        #expect(world.pod("preemptor")?.phase == "Pending")
+        #expect(world.sandboxes.count == 1)
+        world.run(for: .seconds(2))
+        #expect(world.pod("preemptor")?.isReady == true)
+    }
+
     @Test func theLargestAmountThereIsIsTooMuch() {
         let world = World()
         world.apply(pod("first", cpu: "100m"))

@@ -53,6 +53,28 @@ import Testing
             world.events.contains { $0 == ("ResizeCompleted", "Pod resize completed: \(text)") })
     }
 
+    @Test(arguments: ["200m", "64"])
+    func `no status shows a resize as observed before it has a condition or is done`(cpu: String) {
+        let world = World()
+        start(world)
+        var pod = world.objects[key] ?? [:]
+        pod["spec"]?["containers"] = [
+            ["name": "web", "image": "busybox", "resources": ["requests": ["cpu": .string(cpu)]]]
+        ]
+        pod["metadata"]?["generation"] = 2
+        world.apply(pod)
+        for _ in 0..<50 {
+            world.run(for: .milliseconds(1))
+            guard let pod = world.pod("web"), pod.status["observedGeneration"] == 2
+            else { continue }
+            let actual = world.status(of: "web", in: "web")?["resources"]?["requests"]?["cpu"]
+            let condition =
+                pod.condition("PodResizeInProgress") ?? pod.condition("PodResizePending")
+            #expect(condition != nil || actual == .string(cpu))
+        }
+        #expect(world.pod("web")?.status["observedGeneration"] == 2)
+    }
+
     @Test func aContainerWhosePolicySaysSoIsRestarted() {
         let world = World()
         start(

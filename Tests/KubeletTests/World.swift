@@ -74,6 +74,7 @@ final class World {
     private var pending: [(at: Instant, sequence: Int, delivery: Delivery)] = []
     private var sequence = 0
     var hasAPI = true
+    var sandboxStopLatency = Span.milliseconds(1)
     private var observed: [ObjectKey] = []
     private var namespaces: [String] = []
     private var isOnlyVoter = false
@@ -333,6 +334,7 @@ final class World {
         }
         switch request {
         case .runSandbox: return .milliseconds(70)
+        case .stopSandbox: return sandboxStopLatency
         case .createContainer: return .milliseconds(6)
         case .startContainer: return .milliseconds(48)
         case .execSync: return runtime.commandLatency

@@ -19,7 +19,8 @@ struct ResizeTrack: Sendable, Equatable {
     var granted: JSON?
     /// The Pod's generation whose wish was granted last.
     var generation: Int64 = 0
-    /// The wish may be another than when all wishes were last looked at.
+    /// The wish may be another than when all wishes were last looked at. No status is sent
+    /// meanwhile: with the new generation and without a condition, it would mean a finished resize.
     var isWishNew = false
     var pending: Pending?
     /// What the runtime refused, or would do harm, until it takes it.
@@ -101,6 +102,7 @@ extension PodLifecycle {
         }
         resize.granted = pod.spec["resources"]
         resize.generation = pod.metadata.generation
+        resize.isWishNew = false
         resize.pending = nil
         resize.error = nil
         resize.retry = Retry()
@@ -111,6 +113,7 @@ extension PodLifecycle {
     }
 
     mutating func holdResize(_ pending: ResizeTrack.Pending, _ turn: inout PodTurn) {
+        resize.isWishNew = false
         let known = resize.pending
         guard known?.reason != pending.reason || known?.message != pending.message else { return }
         resize.pending = pending
@@ -348,5 +351,10 @@ private struct ResizeWish: Comparable {
 }
 
 extension PodLifecycle {
-    var isHoldingRoom: Bool { stage == .active || stage == .terminating }
+    /// The scheduler hands on the resources of a Pod that has left the API or is reported as ended,
+    /// though its sandbox may still be there.
+    var isHoldingRoom: Bool {
+        (stage == .active || stage == .terminating) && (isInAPI || isStatic)
+            && lastPhase != "Succeeded" && lastPhase != "Failed"
+    }
 }

@@ -49,15 +49,7 @@ struct NodeFit {
         if let node, !pod.mayRun(onNodeNamed: node.name, labels: node.metadata.labels) {
             return refusal("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
         }
-        let ports = Self.ports(of: pod)
-        let taken = Set(ports.isEmpty ? [] : others.flatMap(Self.ports))
-        let numbers = Set(taken.map { $0.at("") })
-        // A port on all addresses leaves none of them to others (`HostPortInfo.CheckConflict`).
-        let isTaken = ports.contains { port in
-            port.address.isEmpty
-                ? numbers.contains(port) : taken.contains(port) || taken.contains(port.at(""))
-        }
-        if isTaken {
+        if Self.isPortTaken(of: pod, by: others) {
             return refusal(
                 "NodePorts", "node(s) didn't have free ports for the requested pod ports")
         }
@@ -67,6 +59,19 @@ struct NodeFit {
         }
         guard isTainted, !isStatic else { return nil }
         return refusal("TaintToleration", "node(s) had taints that the pod didn't tolerate")
+    }
+
+    static func hasHostPorts(_ pod: Pod) -> Bool { !ports(of: pod).isEmpty }
+
+    static func isPortTaken(of pod: Pod, by others: [Pod]) -> Bool {
+        let ports = Self.ports(of: pod)
+        let taken = Set(ports.isEmpty ? [] : others.flatMap(Self.ports))
+        let numbers = Set(taken.map { $0.at("") })
+        // A port on all addresses leaves none of them to others (`HostPortInfo.CheckConflict`).
+        return ports.contains { port in
+            port.address.isEmpty
+                ? numbers.contains(port) : taken.contains(port) || taken.contains(port.at(""))
+        }
     }
 
     /// What Pods may ask for together.
