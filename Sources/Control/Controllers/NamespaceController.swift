@@ -7,6 +7,9 @@ package import Objects
 /// run (KEP-5080).
 package enum NamespaceController: Controller {
     private static let finalizer = "kubernetes"
+    /// As in Kubernetes. `kubectl delete -f` goes on to delete the objects of a manifest after
+    /// their Namespace, and fails if they are gone.
+    private static let delay: Span = .seconds(5)
 
     package static func keys(
         affectedBy change: ObjectChange, in state: ClusterState
@@ -30,6 +33,12 @@ package enum NamespaceController: Controller {
     ) -> Reconciliation {
         guard let namespace = state.record(key), namespace.isBeingDeleted else { return .nothing }
         var result = Reconciliation()
+        let age: Span = context.wall - (namespace.metadata.deletionTimestamp ?? context.wall)
+        // A timestamp from a clock that is far ahead is not waited for.
+        guard age >= delay || age < .zero - delay else {
+            result.requeue(after: delay - age)
+            return result
+        }
         let content = state.keys(inNamespace: key.name).compactMap { state.record($0) }
         let pods = content.filter { $0.key.resource == .pods }
         let finalizers = namespace.spec["finalizers"].strings
