@@ -42,6 +42,18 @@ extension ControlCore {
         return now - entry.lastWritten >= configuration.eventRepeatIntervalMin
     }
 
+    /// Records a warning about an object that exists.
+    mutating func warn(
+        _ key: ObjectKey, _ reason: String, _ message: String, _ now: Instant,
+        _ out: inout Outbox<ControlEffect>
+    ) {
+        guard let object = state.record(key), !object.isBeingDeleted else { return }
+        let draft: EventDraft = EventDraft(
+            about: key, uid: object.uid, isWarning: true, reason: reason,
+            message: EventDraft.brief(message), component: "podmesh")
+        record(draft, now, &out)
+    }
+
     /// Writes an Event, or raises the count of an earlier one. Its answer is not waited for.
     ///
     /// - Parameter isDone: whether it tells of a write that was done, which is always news.
@@ -51,6 +63,7 @@ extension ControlCore {
     ) {
         let identity = EventMemory.Identity(draft)
         guard isDone || isNews(draft, now) else { return }
+        if draft.isWarning { warningCounts[draft.reason, default: 0] += 1 }
         // One that is gone, because it was old or somebody deleted it, is made anew.
         if var entry = events.entries[identity],
             case let key = ObjectKey(.events, namespace: draft.namespace, name: entry.name),

@@ -82,6 +82,11 @@ extension ControlCore {
         }
         let count = (refusals[flight.item]?.count ?? 0) + 1
         refusals[flight.item] = Refusals(count: count, message: error.message)
+        // A first rejection may only mean that the controller's view was outdated.
+        if flight.failureEvent == nil, count > 2, [400, 403, 413, 422].contains(error.code) {
+            let message: String = "The API rejects a controller's write: \(error.message)"
+            warn(flight.item.key, "FailedSync", message, now, &out)
+        }
         out.append(.mark("control.refused.\(error.reason.rawValue)"))
         deadlines.schedule(flight.item, at: now + pause(after: count, error.reason))
     }

@@ -34,6 +34,8 @@ package struct ControlCore: Sendable {
     var refusals: [WorkItem: Refusals] = [:]
     var events = EventMemory()
     var eventNames = EventNames()
+    /// The warning Events that this node has recorded, by their reason; for a metric.
+    package internal(set) var warningCounts: [String: UInt64] = [:]
     var reports: ReportPacer
     var autoscaling = AutoscalerMemory()
     var signatures = SignatureMemory()
@@ -104,6 +106,7 @@ package struct ControlCore: Sendable {
         case .measured(let usage): onMeasured(usage)
         case .signed(let ticket, let answer): onSigned(ticket, answer)
         case .probed(let ticket, let refusal): onProbed(ticket, refusal, now)
+        case .warning(let key, let reason, let message): warn(key, reason, message, now, &out)
         case .wake: budget = nil
         }
         defer {

@@ -32,6 +32,8 @@ package enum ControlInput: Sendable {
     case signed(Ticket, SigningResult)
     /// The answer to `probe`: nil when the server serves the group version, else why not.
     case probed(Ticket, refusal: String?)
+    /// Another part of the leader cannot do what an object asks for; an Event tells its owner.
+    case warning(ObjectKey, reason: String, message: String)
     /// The deadline has come.
     case wake
 

@@ -56,6 +56,17 @@ import Testing
         cluster.user { $0.must(.patch(Self.key, ["subsets": .array(subsets)])) }
         cluster.settle()
         #expect(Self.mirrors(cluster).count == 100)
+        #expect(cluster.events("TooManyAddressesToMirror").count == 1)
+        #expect(cluster.core.warningCounts["TooManyAddressesToMirror"] ?? 0 > 0)
+    }
+
+    @Test func `a write that the API keeps rejecting becomes an Event of the object`() {
+        var cluster = Self.cluster()
+        cluster.api.refused = .endpointSlices
+        let subset: JSON = ["addresses": [["ip": "10.9.9.9"]], "ports": [["port": 1]]]
+        cluster.user { $0.must(.patch(Self.key, ["subsets": [subset]])) }
+        cluster.run(for: .seconds(10))
+        #expect(cluster.events("FailedSync").count == 1)
     }
 
     @Test func subsetsWithTheSameAddressesAreOneSlice() {

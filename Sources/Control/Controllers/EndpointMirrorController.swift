@@ -36,7 +36,7 @@ package enum EndpointMirrorController: Controller {
         // Without their owner they are the garbage collector's.
         guard let endpoints = state.record(key), !endpoints.isBeingDeleted else { return result }
         var existing = EndpointSlices.all(of: endpoints, madeBy: manager, in: state)
-        let all = isMirrored(endpoints, in: state) ? slices(of: endpoints) : []
+        let all = isMirrored(endpoints, in: state) ? slices(of: endpoints, &result) : []
         // Writes commit in any order, so no write may drop an address that another one adds.
         let current = Set(all.flatMap(addresses(of:)))
         let listed: [ObjectKey: Set<String>] = Dictionary(
@@ -96,7 +96,9 @@ package enum EndpointMirrorController: Controller {
         result.propose(.update(.endpointSlices, document), why: "the Endpoints changed")
     }
 
-    private static func slices(of endpoints: ObjectRecord) -> [JSON] {
+    private static func slices(
+        of endpoints: ObjectRecord, _ result: inout Reconciliation
+    ) -> [JSON] {
         var labels = endpoints.json["metadata"]?["labels"] ?? .object([:])
         labels[EndpointSlices.serviceLabel] = .string(endpoints.key.name)
         labels[EndpointSlices.managedByLabel] = .string(manager)
@@ -115,12 +117,15 @@ package enum EndpointMirrorController: Controller {
             annotations[name] = .string(value)
         }
         if annotations != .object([:]) { metadata["annotations"] = annotations }
-        let subsets = joined(endpoints.json["subsets"]?.array ?? []).prefix(subsetsMax)
-        return subsets.flatMap { subset -> [JSON] in
+        let subsets = joined(endpoints.json["subsets"]?.array ?? [])
+        var isCut: Bool = subsets.count > subsetsMax
+        defer { if isCut { result.events.append(truncation(of: endpoints)) } }
+        return subsets.prefix(subsetsMax).flatMap { subset -> [JSON] in
             let ready = (subset["addresses"]?.array ?? []).map { endpoint($0, isReady: true) }
             let others = (subset["notReadyAddresses"]?.array ?? []).map {
                 endpoint($0, isReady: false)
             }
+            if ready.count + others.count > addressesMax { isCut = true }
             let all = (ready + others).prefix(addressesMax)
             return ["IPv4", "IPv6"].compactMap { family in
                 let members = all.filter { isIPv6($0) == (family == "IPv6") }
@@ -132,6 +137,15 @@ package enum EndpointMirrorController: Controller {
                 ]
             }
         }
+    }
+
+    private static func truncation(of endpoints: ObjectRecord) -> EventDraft {
+        EventDraft(
+            about: endpoints.key, uid: endpoints.uid, isWarning: true,
+            reason: "TooManyAddressesToMirror",
+            message: "Only \(subsetsMax) subsets of \(addressesMax) addresses each get DNS records "
+                + "and traffic; write EndpointSlices for more",
+            component: "endpoint-slice-mirroring-controller")
     }
 
     /// Subsets that differ in their ports alone become one, in the place of the first
