@@ -27,14 +27,19 @@ package enum AssignmentVerdict: Hashable, Sendable {
 /// Store, then publishes the tombstone again.
 package struct AssignmentTable: Sendable {
     /// By bucket of the key's hash, so that an exchange reads only the buckets that differ.
-    private var buckets = [[AssignmentKey: AssignmentEntry]](
-        repeating: [:], count: GossipLimits.tableBuckets)
+    private var buckets: [Int: Bucket] = [:]
     /// When a tombstone was first swept; absent until then.
     private var tombstones: [AssignmentKey: Instant?] = [:]
     /// One digest for each bucket of keys, over live entries only: the exclusive or of the
     /// hashes of key and revision. See ``GossipCore`` on the exchange that compares them.
     package private(set) var digests = [UInt64](
         repeating: 0, count: GossipLimits.tableBuckets)
+
+    /// One of ``GossipLimits/fineTableBuckets``.
+    private struct Bucket: Sendable {
+        var entries: [AssignmentKey: AssignmentEntry] = [:]
+        var digest: UInt64 = 0
+    }
 
     package init() {}
 
@@ -43,7 +48,7 @@ package struct AssignmentTable: Sendable {
 
     /// The entry of this key, which may be a tombstone.
     package subscript(key: AssignmentKey) -> AssignmentEntry? {
-        buckets[Self.bucket(of: key)][key]
+        buckets[Self.bucket(of: key)]?.entries[key]
     }
 
     /// The live Pod of this name.
@@ -59,7 +64,18 @@ package struct AssignmentTable: Sendable {
     /// All entries with tombstones, sorted by key. Costs a sort: keep an index of your own
     /// from the changes where lookups are frequent.
     package var sortedEntries: [AssignmentEntry] {
-        buckets.flatMap(\.values).sorted { $0.key < $1.key }
+        buckets.values.flatMap(\.entries.values).sorted { $0.key < $1.key }
+    }
+
+    /// The keys of all entries that are no tombstones, in no order.
+    package var liveKeys: [AssignmentKey] {
+        buckets.values.flatMap { $0.entries.values.lazy.filter { !$0.isTombstone }.map(\.key) }
+    }
+
+    /// The digests of ``GossipLimits/tableBuckets`` or ``GossipLimits/fineTableBuckets`` buckets.
+    func digests(count: Int) -> [UInt64] {
+        guard count == GossipLimits.fineTableBuckets else { return digests }
+        return (0..<count).map { buckets[$0]?.digest ?? 0 }
     }
 
     /// What ``merge(_:)`` would do with the entry, and why.
@@ -84,7 +100,9 @@ package struct AssignmentTable: Sendable {
     package mutating func merge(_ entry: AssignmentEntry) -> Bool {
         guard verdict(on: entry) == .newer else { return false }
         let bucket = Self.bucket(of: entry.key)
-        if let present = buckets[bucket].updateValue(entry, forKey: entry.key) {
+        let present: AssignmentEntry? = buckets[bucket, default: Bucket()].entries
+            .updateValue(entry, forKey: entry.key)
+        if let present {
             toggleDigest(of: present)
         } else {
             count += 1
@@ -101,22 +119,24 @@ package struct AssignmentTable: Sendable {
     /// Starts the time of tombstones that are new since the last sweep and forgets those
     /// whose time is over.
     package mutating func sweep(at now: Instant) {
-        for key in tombstones.keys.sorted() {
+        for key in Array(tombstones.keys) {
             guard let sweptAt = tombstones[key] ?? nil else {
                 tombstones[key] = .some(now)
                 continue
             }
             guard now - sweptAt >= GossipLimits.tombstoneLifetime else { continue }
             tombstones[key] = nil
-            buckets[Self.bucket(of: key)][key] = nil
+            buckets[Self.bucket(of: key)]?.entries[key] = nil
             count -= 1
         }
     }
 
-    /// The entries of one bucket to hand to a peer, sorted by key, without tombstones in the
-    /// second half of their time.
-    func transferable(bucket: Int, at now: Instant) -> [AssignmentEntry] {
-        buckets[bucket].values.filter { entry in
+    /// The entries of one bucket of `count` to hand to a peer, sorted by key, without tombstones in
+    /// the second half of their time.
+    func transferable(bucket: Int, of count: Int, at now: Instant) -> [AssignmentEntry] {
+        let parts: [Bucket] = stride(from: bucket, to: GossipLimits.fineTableBuckets, by: count)
+            .compactMap { buckets[$0] }
+        return parts.flatMap(\.entries.values).filter { entry in
             guard entry.isTombstone, let sweptAt = tombstones[entry.key] ?? nil else {
                 return true
             }
@@ -125,7 +145,7 @@ package struct AssignmentTable: Sendable {
     }
 
     static func bucket(of key: AssignmentKey) -> Int {
-        Int(hash(key) % UInt64(GossipLimits.tableBuckets))
+        Int(hash(key) % UInt64(GossipLimits.fineTableBuckets))
     }
 
     private static func hash(_ key: AssignmentKey) -> UInt64 {
@@ -143,5 +163,6 @@ package struct AssignmentTable: Sendable {
         hash.combine(keyHash)
         hash.combine(entry.revision)
         digests[Int(keyHash % UInt64(GossipLimits.tableBuckets))] ^= hash.value
+        buckets[Int(keyHash % UInt64(GossipLimits.fineTableBuckets))]?.digest ^= hash.value
     }
 }

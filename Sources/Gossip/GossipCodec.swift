@@ -28,7 +28,7 @@ package enum GossipCodec {
     /// Reads what came over a link.
     package static func decodeLink(_ payload: [UInt8]) throws(DecodeError) -> GossipDatagram {
         try decode(
-            payload, bytesMax: GossipLimits.linkPayloadBytesMax,
+            payload, bytesMax: GossipLimits.linkPayloadBytesMax + GossipLimits.entryBytesMax,
             rumorsMax: GossipLimits.linkRumorsMax)
     }
 
@@ -113,7 +113,7 @@ package enum GossipCodec {
         case .state:
             writer.writeByte(6)
         case .offer(let offer):
-            writer.writeByte(7)
+            writer.writeByte(offer.tableDigests.count == GossipLimits.fineTableBuckets ? 9 : 7)
             write(offer.sender, to: &writer)
             writer.writeBool(offer.wantsAnswer)
             for digest in offer.memberDigests { writer.writeInteger(digest) }
@@ -128,7 +128,8 @@ package enum GossipCodec {
         _ reader: inout ByteReader
     ) throws(DecodeError) -> GossipMessage {
         let start = reader.offset
-        switch try reader.readByte() {
+        let kind: UInt8 = try reader.readByte()
+        switch kind {
         case 1: return .ping(sequence: try reader.readInteger())
         case 2:
             return .ack(
@@ -141,14 +142,15 @@ package enum GossipCodec {
                 address: try readAddress(&reader))
         case 5: return .gossip
         case 6: return .state
-        case 7:
+        case 7, 9:
+            let buckets: Int = kind == 9 ? GossipLimits.fineTableBuckets : GossipLimits.tableBuckets
             let sender = try readMember(&reader)
             let wantsAnswer = try reader.readBool()
             return .offer(
                 ExchangeOffer(
                     sender: sender, wantsAnswer: wantsAnswer,
                     memberDigests: try readDigests(GossipLimits.memberGroups, &reader),
-                    tableDigests: try readDigests(GossipLimits.tableBuckets, &reader)))
+                    tableDigests: try readDigests(buckets, &reader)))
         case 8: return .join(try readMember(&reader))
         default: throw DecodeError(expected: "a message", offset: start)
         }

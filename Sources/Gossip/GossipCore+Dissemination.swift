@@ -130,8 +130,19 @@ extension GossipCore {
             subject = .assignment(entry.key)
             rank = .assignment
         }
-        if rumors.enqueue(GossipCodec.encode(rumor), about: subject, rank: rank) {
+        let encoded: [UInt8] = GossipCodec.encode(rumor)
+        if case .assignment(let key) = subject, !Rumor.fitsDatagram(encoded) {
+            pushes.add(key)
+        } else if rumors.enqueue(encoded, about: subject, rank: rank) {
             out.append(.mark(.overflow))
+        }
+    }
+
+    mutating func runPushes(at now: Instant, into out: inout Outbox<GossipEffect>) {
+        guard let due = pushes.deadline, due <= now else { return }
+        let peers: [MachineName] = members.sorted.filter(\.isLive).map(\.name)
+        for payload in pushes.take(from: table, peers: peers.count, at: now) {
+            for name in peers { out.append(.sendReliably(to: name, payload: payload)) }
         }
     }
 

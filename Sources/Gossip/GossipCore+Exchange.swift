@@ -11,7 +11,7 @@ import Base
 ///     A → B  state …                 the groups that still differ, as A has them
 ///
 /// As a link keeps the order, A has merged B's state when it reads B's offer, and one exchange
-/// makes the two equal. A side sends at most ``GossipLimits/exchangeBytesMax``, in messages of
+/// makes the two equal. A side sends about ``GossipLimits/exchangeBytesTarget``, in messages of
 /// ``GossipLimits/linkPayloadBytesMax``; if that is not enough the next exchange follows soon. What
 /// a broken link loses is found by a later one.
 ///
@@ -33,9 +33,13 @@ extension GossipCore {
         to name: MachineName, wantsAnswer: Bool, into out: inout Outbox<GossipEffect>
     ) {
         if wantsAnswer { exchangeGains = 0 }
+        // Where every bucket has thousands of entries, any change would send them all.
+        let isFine: Bool =
+            table.count > GossipLimits.fineTableBuckets && members[name]?.takesLargeTables == true
+        let buckets: Int = isFine ? GossipLimits.fineTableBuckets : GossipLimits.tableBuckets
         let offer = ExchangeOffer(
             sender: local, wantsAnswer: wantsAnswer, memberDigests: memberDigests,
-            tableDigests: table.digests.map(Self.fold))
+            tableDigests: table.digests(count: buckets).map(Self.fold))
         out.append(
             .sendReliably(to: name, payload: GossipCodec.encode(.offer(offer), rumors: [])))
     }
@@ -70,12 +74,14 @@ extension GossipCore {
                 builder.append(GossipCodec.encode(Rumor.member(member)))
             }
         }
-        let groups = Self.differences(table.digests.map(Self.fold), offer.tableDigests)
+        let buckets: Int = offer.tableDigests.count
+        let groups: [Int] = Self.differences(
+            table.digests(count: buckets).map(Self.fold), offer.tableDigests)
         // Starting anywhere lets exchanges that are cut short complete each other.
         let start = groups.isEmpty ? 0 : random.below(groups.count)
-        for index in groups.indices where !builder.isFull {
+        for index in groups.indices where builder.bytes < GossipLimits.exchangeBytesTarget {
             let bucket = groups[(start + index) % groups.count]
-            for entry in table.transferable(bucket: bucket, at: now) {
+            for entry in table.transferable(bucket: bucket, of: buckets, at: now) {
                 builder.append(GossipCodec.encode(Rumor.assignment(entry)))
             }
         }
@@ -129,42 +135,5 @@ extension GossipCore {
         }.map(\.member)
         if MemberTable.group(of: local.name) == group { found.append(local) }
         return found
-    }
-}
-
-/// Packs encoded rumors into messages of state for a link, up to the limit of one exchange.
-private struct StateBuilder {
-    private var payloads: [[UInt8]] = []
-    private var payload: [UInt8] = []
-    private var count = 0
-    private var bytes = 0
-
-    private static let header = GossipCodec.encode(GossipMessage.state, rumors: [])
-
-    var isFull: Bool { bytes >= GossipLimits.exchangeBytesMax }
-
-    mutating func append(_ rumor: [UInt8]) {
-        guard !isFull else { return }
-        if payload.count + rumor.count > GossipLimits.linkPayloadBytesMax
-            || count >= GossipLimits.linkRumorsMax
-        {
-            flush()
-        }
-        if payload.isEmpty { payload = Self.header }
-        payload.append(contentsOf: rumor)
-        count += 1
-        bytes += rumor.count
-    }
-
-    mutating func finish() -> [[UInt8]] {
-        flush()
-        return payloads
-    }
-
-    private mutating func flush() {
-        guard !payload.isEmpty else { return }
-        payloads.append(payload)
-        payload = []
-        count = 0
     }
 }

@@ -56,6 +56,7 @@ package struct GossipCore: Sendable {
 
     var rumors = RumorQueue()
     var nextGossipAt: Instant
+    var pushes: PushQueue = PushQueue()
 
     var seeds: [GossipSeed] = []
     var seedCursor = 0
@@ -173,6 +174,7 @@ package struct GossipCore: Sendable {
         for relay in relays { consider(relay.nackAt ?? relay.expiresAt) }
         guard leavingUntil == nil else { return earliest }
         if let timeout = probeDeadline { consider(timeout) }
+        if let due = pushes.deadline { consider(due) }
         if hasPeers { consider(nextExchangeAt) }
         if !seeds.isEmpty { consider(nextJoinAt) }
         if !members.failedNames.isEmpty { consider(nextReconnectAt) }
@@ -214,6 +216,7 @@ package struct GossipCore: Sendable {
             forgetMembers(at: now, into: &out)
             nextSweepAt = now + Self.sweepInterval
         }
+        runPushes(at: now, into: &out)
         runGossip(at: now, into: &out)
     }
 

@@ -7,12 +7,19 @@ package enum GossipLimits {
     /// Bytes of a plaintext that a core may send: what is left beside the header and the seal.
     package static let payloadBytesMax = 1_120
     /// Bytes of an encoded assignment entry; a larger one is refused as `.tooLarge`.
-    package static let entryBytesMax = 1_000
+    package static let entryBytesMax: Int = 2 << 20
+    /// Bytes of an entry that travels in datagrams; larger ones go over links. Version 0.13 takes
+    /// no larger ones.
+    package static let datagramEntryBytesMax: Int = 1_000
+    /// The rate at which a node pushes larger entries to all of its peers together.
+    package static let pushBytesPerSecondMax: Int = 16 << 20
     /// Keys in the assignment table, tombstones included; further ones are refused as
     /// `.tableFull`.
-    package static let tableEntriesMax = 20_000
+    package static let tableEntriesMax: Int = 500_000
     /// Groups of keys that the exchange compares by digest.
     package static let tableBuckets = 64
+    /// The same for a table of more than this many entries; a multiple of ``tableBuckets``.
+    package static let fineTableBuckets: Int = 4_096
     /// Groups of members that the exchange compares by digest.
     package static let memberGroups = 256
     /// How long a deleted key refuses older entries.
@@ -41,12 +48,14 @@ package enum GossipLimits {
     package static let seedsPerRound = 3
     /// Suspects that this machine was chosen to probe out of turn; further ones wait for theirs.
     package static let witnessQueueMax = 16
-    /// Bytes of one message over a link between machines; longer ones are refused as malformed.
+    /// Bytes of one message over a link between machines, unless it holds a single large entry.
     package static let linkPayloadBytesMax = 64 << 10
     /// Rumors in one message over a link.
     package static let linkRumorsMax = 4_096
     /// Bytes of state that one side of an exchange sends; the next one goes on where it differs.
     package static let exchangeBytesMax = 8 << 20
+    /// Beyond this an exchange begins no further bucket, so that probes do not wait for it.
+    package static let exchangeBytesTarget: Int = 2 << 20
     /// A comparison spreads what it brought only while fewer rumors wait: a newcomer that learns
     /// of thousands does not repeat them all.
     package static let comparedRumorsMax = 64

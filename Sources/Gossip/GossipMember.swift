@@ -124,3 +124,11 @@ extension GossipCodec {
             status: status, certificate: certificate, tags: tags)
     }
 }
+
+extension GossipMember {
+    /// The tag of a node that takes entries beyond ``GossipLimits/datagramEntryBytesMax`` and
+    /// offers of ``GossipLimits/fineTableBuckets``; version 0.13 does not.
+    package static let largeTablesTag: String = "large"
+
+    package var takesLargeTables: Bool { tags[Self.largeTablesTag] != nil }
+}

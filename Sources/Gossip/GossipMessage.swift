@@ -9,6 +9,11 @@ package enum Rumor: Hashable, Sendable {
     /// The member's suspicion ran out at `accuser`.
     case failed(MachineName, incarnation: UInt64, accuser: MachineName)
     case assignment(AssignmentEntry)
+
+    /// Whether an encoded rumor, which begins with a byte for its kind, may travel in datagrams.
+    static func fitsDatagram(_ encoded: [UInt8]) -> Bool {
+        encoded.count <= 1 + GossipLimits.datagramEntryBytesMax
+    }
 }
 
 /// Digests of a peer's members and assignments, to find what two peers do not share. It goes over

@@ -57,10 +57,10 @@ struct AssignmentTableTests {
         #expect(table.merge(Samples.entry(1, revision: 2)) == true)
     }
 
-    @Test func `entries that no datagram holds and values of the wrong kind are refused`() {
+    @Test func `entries beyond the limit and values of the wrong kind are refused`() {
         var table = AssignmentTable()
         var pod = Samples.pod(1)
-        pod.uid = String(repeating: "u", count: 1_000)
+        pod.uid = String(repeating: "u", count: GossipLimits.entryBytesMax)
         let large = AssignmentEntry(key: .pod("default", "a"), revision: 1, value: .pod(pod))
         guard case .tooLarge(let bytes) = table.verdict(on: large) else {
             Issue.record("a large entry passed")

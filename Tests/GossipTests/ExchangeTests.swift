@@ -12,12 +12,12 @@ struct ExchangeTests {
         var now = Instant.zero
         private var outbox = Outbox<GossipEffect>()
 
-        init() {
+        init(tags: [String: String] = [:]) {
             for name in ["a", "b"] {
                 cores.append(
                     GossipCore(
-                        local: GossipCoreTests.Bench.member(name), random: Random(seed: 1),
-                        now: .zero))
+                        local: GossipCoreTests.Bench.member(name, tags: tags),
+                        random: Random(seed: 1), now: .zero))
             }
         }
 
@@ -124,14 +124,15 @@ struct ExchangeTests {
     @Test func `a state that is too long for one message is refused`() {
         var pair = Pair()
         var outbox = Outbox<GossipEffect>()
-        let bytes = [UInt8](repeating: 6, count: GossipLimits.linkPayloadBytesMax + 1)
+        let limit = GossipLimits.linkPayloadBytesMax + GossipLimits.entryBytesMax
+        let bytes = [UInt8](repeating: 6, count: limit + 1)
         pair.cores[0].step(
             .reliable(from: Samples.name("b"), payload: bytes), at: .zero, into: &outbox)
         #expect(
             outbox.take() == [
                 .malformed(
                     from: Samples.name("b"),
-                    DecodeError(expected: "at most 65536 bytes", offset: 0))
+                    DecodeError(expected: "at most \(limit) bytes", offset: 0))
             ])
     }
 }

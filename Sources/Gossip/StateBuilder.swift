@@ -1,0 +1,36 @@
+/// Packs encoded rumors into messages of state for a link, up to the limit of one exchange.
+struct StateBuilder {
+    private var payloads: [[UInt8]] = []
+    private var payload: [UInt8] = []
+    private var count: Int = 0
+    private(set) var bytes: Int = 0
+
+    private static let header: [UInt8] = GossipCodec.encode(GossipMessage.state, rumors: [])
+
+    mutating func append(_ rumor: [UInt8]) {
+        guard bytes < GossipLimits.exchangeBytesMax else { return }
+        bytes += rumor.count
+        // Version 0.13 drops a whole message for one large entry, so that travels alone.
+        guard Rumor.fitsDatagram(rumor) else { return payloads.append(Self.header + rumor) }
+        if payload.count + rumor.count > GossipLimits.linkPayloadBytesMax
+            || count >= GossipLimits.linkRumorsMax
+        {
+            flush()
+        }
+        if payload.isEmpty { payload = Self.header }
+        payload.append(contentsOf: rumor)
+        count += 1
+    }
+
+    mutating func finish() -> [[UInt8]] {
+        flush()
+        return payloads
+    }
+
+    private mutating func flush() {
+        guard !payload.isEmpty else { return }
+        payloads.append(payload)
+        payload = []
+        count = 0
+    }
+}
