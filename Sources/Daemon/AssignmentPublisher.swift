@@ -41,13 +41,15 @@ package struct AssignmentPublisher: Sendable {
     }
 
     private var services: [Name: ServiceState] = [:]
-    private var servicesByNamespace: [String: [String]] = [:]
     private var pods: [Name: PodState] = [:]
-    private var podsByNamespace: [String: Set<String>] = [:]
+    private var index: SelectorIndex = SelectorIndex()
     /// Endpoints that no selector found, by their Service and the name of their EndpointSlice.
     private var manualEndpoints: [Name: [String: [ServiceAssignment.ManualEndpoint]]] = [:]
     /// The Service of each such slice.
     private var serviceBySlice: [Name: Name] = [:]
+
+    /// The size of a row that all nodes take; endpoints beyond it are left out.
+    package var rowBytesMax: Int = GossipLimits.entryBytesMax
 
     package init() {}
 
@@ -61,18 +63,18 @@ package struct AssignmentPublisher: Sendable {
             let hadRow = pods[name] != nil
             var pod = json.flatMap(Self.podState)
             let labels = pod?.labels ?? [:]
-            pod?.services = (servicesByNamespace[name.namespace] ?? []).filter {
+            pod?.services = index.candidateServices(for: labels, in: name.namespace).filter {
                 selects(Name(namespace: name.namespace, name: $0), labels)
-            }
+            }.sorted()
             setPod(name, pod)
             // Of a Pod that waits for a machine there is no row that a tombstone must end.
             return hadRow || pod != nil ? [podEntry(name, revision)] : []
         case .services:
             let old = services[name]
             setService(name, json)
-            let isSame = old?.selector == services[name]?.selector
             return [serviceEntry(name, revision)]
-                + (isSame ? [] : renewPods(selectedBy: name).map { podEntry($0, revision) })
+                + renewPods(selectedBy: name, formerly: old?.selector ?? [:])
+                .map { podEntry($0, revision) }
         case .endpointSlices:
             let old = serviceBySlice[name]
             setSlice(name, json)
@@ -89,6 +91,21 @@ package struct AssignmentPublisher: Sendable {
             + services.keys.sorted().map { serviceEntry($0, revision) }
     }
 
+    /// The keys of all rows, in no order.
+    var keys: [AssignmentKey] {
+        pods.keys.map { .pod($0.namespace, $0.name) }
+            + services.keys.map { .service($0.namespace, $0.name) }
+    }
+
+    /// How many ready endpoints of a Service did not fit its row.
+    package func omittedEndpoints(of row: AssignmentEntry) -> Int {
+        guard let service = row.service,
+            let slices = manualEndpoints[Name(namespace: row.key.namespace, name: row.key.name)]
+        else { return 0 }
+        return slices.values.joined().count(where: \.isReady)
+            - service.manualEndpoints.count(where: \.isReady)
+    }
+
     /// What the table should say of a key; a tombstone of what is not there.
     func entry(of key: AssignmentKey, revision: UInt64) -> AssignmentEntry {
         let name = Name(namespace: key.namespace, name: key.name)
@@ -99,22 +116,18 @@ package struct AssignmentPublisher: Sendable {
     }
 
     private mutating func setPod(_ name: Name, _ pod: PodState?) {
+        index.setPod(
+            name.name, in: name.namespace, from: pods[name]?.labels ?? [:], to: pod?.labels ?? [:])
         pods[name] = pod
-        if pod != nil {
-            podsByNamespace[name.namespace, default: []].insert(name.name)
-        } else {
-            podsByNamespace[name.namespace]?.remove(name.name)
-            if podsByNamespace[name.namespace]?.isEmpty == true {
-                podsByNamespace[name.namespace] = nil
-            }
-        }
     }
 
     private mutating func setService(_ name: Name, _ json: JSON?) {
+        let old: [String: String] = services[name]?.selector ?? [:]
         services[name] = json.map {
             ServiceState(json: $0, selector: ($0["spec"]?["selector"]).stringMap)
         }
-        Self.note(name, isPresent: json != nil, in: &servicesByNamespace)
+        index.setService(
+            name.name, in: name.namespace, from: old, to: services[name]?.selector ?? [:])
     }
 
     /// Slices of Pods that a selector found say nothing that the Pods' own rows do not.
@@ -133,18 +146,6 @@ package struct AssignmentPublisher: Sendable {
         manualEndpoints[service, default: [:]][name.name] = Self.manualEndpoints(json)
     }
 
-    /// Keeps the sorted names of a namespace.
-    private static func note(
-        _ name: Name, isPresent: Bool, in index: inout [String: [String]]
-    ) {
-        var names = index[name.namespace] ?? []
-        let position = names.firstIndex { $0 >= name.name } ?? names.count
-        let exists = position < names.count && names[position] == name.name
-        if isPresent, !exists { names.insert(name.name, at: position) }
-        if !isPresent, exists { names.remove(at: position) }
-        index[name.namespace] = names.isEmpty ? nil : names
-    }
-
     // MARK: Selection
 
     private func selects(_ service: Name, _ labels: [String: String]) -> Bool {
@@ -154,9 +155,15 @@ package struct AssignmentPublisher: Sendable {
 
     /// Lets a changed Service join or leave the rows of Pods, and returns these Pods. The other
     /// Services of a namespace, which may be thousands, are not looked at again.
-    private mutating func renewPods(selectedBy service: Name) -> [Name] {
+    private mutating func renewPods(
+        selectedBy service: Name, formerly old: [String: String]
+    ) -> [Name] {
+        let new: [String: String] = services[service]?.selector ?? [:]
+        guard new != old else { return [] }
         var changed: [Name] = []
-        for pod in podsByNamespace[service.namespace] ?? [] {
+        let candidates: Set<String> = index.candidatePods(for: old, in: service.namespace)
+            .union(index.candidatePods(for: new, in: service.namespace))
+        for pod in candidates {
             let name = Name(namespace: service.namespace, name: pod)
             guard let state = pods[name] else { continue }
             var names = state.services
@@ -214,28 +221,27 @@ package struct AssignmentPublisher: Sendable {
         let slices = manualEndpoints[name] ?? [:]
         for slice in slices.keys.sorted() {
             assignment.manualEndpoints += slices[slice] ?? []
-            // No row holds more, and a Service may have thousands of slices.
-            if assignment.manualEndpoints.count > GossipLimits.entryBytesMax { break }
+            // An endpoint takes five bytes at least, and a Service may have thousands of slices.
+            if assignment.manualEndpoints.count > rowBytesMax / 4 { break }
         }
-        return Self.fitting(key, assignment, revision)
+        return fitting(key, assignment, revision)
     }
 
     /// The row with as many endpoints as it has room for: the table refuses a larger one, and its
     /// readers would keep the endpoints of a former time.
-    private static func fitting(
+    private func fitting(
         _ key: AssignmentKey, _ assignment: ServiceAssignment, _ revision: UInt64
     ) -> AssignmentEntry {
         var assignment = assignment
         let whole = AssignmentEntry(key: key, revision: revision, value: .service(assignment))
-        guard GossipCodec.encodedSize(whole) > GossipLimits.entryBytesMax else { return whole }
+        guard GossipCodec.encodedSize(whole) > rowBytesMax else { return whole }
         // Nobody is led to these.
         assignment.manualEndpoints.removeAll { !$0.isReady }
         while true {
             let entry = AssignmentEntry(
                 key: key, revision: revision, value: .service(assignment))
             let count = assignment.manualEndpoints.count
-            guard count > 1, GossipCodec.encodedSize(entry) > GossipLimits.entryBytesMax
-            else { return entry }
+            guard count > 1, GossipCodec.encodedSize(entry) > rowBytesMax else { return entry }
             assignment.manualEndpoints.removeLast(count / 8 + 1)
         }
     }

@@ -64,6 +64,8 @@ extension DaemonCore {
         var pods: [(ObjectKey, JSON?)] = []
         var documents: [(ObjectKey, JSON?)] = []
         var volumes: [(ObjectKey, JSON?)] = []
+        // A Pod may be bound and deleted in one batch, before the kubelet has heard of it.
+        var bound: Set<ObjectKey> = []
         var namespaces: Set<String> = []
         for (key, json) in objects {
             if key.resource == .persistentVolumes { volumes.append((key, json)) }
@@ -71,7 +73,8 @@ extension DaemonCore {
             case .pods:
                 if let json, Pod(json).nodeName == name {
                     pods.append((key, json))
-                } else if json == nil, kubelet.hasPod(key) {
+                    bound.insert(key)
+                } else if json == nil, kubelet.hasPod(key) || bound.contains(key) {
                     pods.append((key, nil))
                 }
             case .nodes:

@@ -149,9 +149,9 @@ extension DaemonCore {
                 rows[entry.key] = entry
             }
         }
-        // While the publisher does not know all, its rows may lack what others say.
-        if !leadership.isLoading { publish(rows, at: now) }
         if leadership.isControlling { stepControl(.changed(objects), at: now) }
+        // While the publisher does not know all, its rows may lack what others say.
+        if !leadership.isLoading { publish(Array(rows.values), at: now) }
         let values = objects.map { ($0.0, $0.1?.json) }
         tellKubelet(values, at: now)
         updateRoutes(values, into: &out)
@@ -223,36 +223,5 @@ extension DaemonCore {
         store = installed
         stepRaft(.snapshotInstalled(metadata), at: now)
         onStoreReplaced(at: now, into: &out)
-    }
-
-    // MARK: Assignments
-
-    /// A new leader repeats what the table should say; rows that it says already are no news.
-    mutating func republishAssignments(at now: Instant) {
-        let revision = store.snapshot.revision.number
-        var rows: [AssignmentKey: AssignmentEntry] = [:]
-        for entry in gossip.table.sortedEntries where entry.value != .tombstone {
-            rows[entry.key] = AssignmentEntry(
-                key: entry.key, revision: revision, value: .tombstone)
-        }
-        for entry in publisher.entries(revision: revision) { rows[entry.key] = entry }
-        publish(rows, at: now)
-    }
-
-    /// A row that others still held may reach the leader only after it compared its own table with
-    /// the Store. What the Store says otherwise is said again.
-    mutating func contradict(_ row: AssignmentEntry, at now: Instant) {
-        guard leadership.isControlling, !leadership.isLoading else { return }
-        let wanted = publisher.entry(of: row.key, revision: store.revision.number)
-        guard wanted.value != row.value, wanted.revision > row.revision else { return }
-        stepGossip(.publish(wanted), at: now)
-    }
-
-    /// Gossips the rows that say something new, in the order of their keys.
-    mutating func publish(_ rows: [AssignmentKey: AssignmentEntry], at now: Instant) {
-        for key in rows.keys.sorted() {
-            guard let row = rows[key], gossip.table[key]?.value != row.value else { continue }
-            stepGossip(.publish(row), at: now)
-        }
     }
 }

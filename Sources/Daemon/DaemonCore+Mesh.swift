@@ -24,8 +24,7 @@ extension DaemonCore {
         case .assignmentChanged(let entry):
             services.update(entry, pause: configuration.limits.servicesPause, at: now)
             contradict(entry, at: now)
-        case .publishRefused(let key, let verdict):
-            if verdict != .known { out.append(.mark("assignment of \(key) refused: \(verdict)")) }
+        case .publishRefused(let key, let verdict): onPublishRejected(key, verdict, at: now)
         case .tagsRefused: out.append(.mark("mesh tags refused"))
         case .malformed(let name, let error):
             out.append(.mark("malformed datagram of \(name): \(error)"))
@@ -47,6 +46,7 @@ extension DaemonCore {
         isAddressStale = true
         perform(liveness.onGossip(member, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
+        reviewRowSize(at: now)
         guard member.status != previous else { return }
         membership.lookAgain(at: now)
         let isSilent = member.status == .suspect || member.status == .failed

@@ -6,33 +6,25 @@ import Store
 
 extension DaemonCore {
     mutating func wakeServices(at now: Instant) {
-        guard services.wake(at: now) else { return }
-        if !observed.hasStarted { restartPolicies() }
-        // Where nobody speaks of Services, an old Store is better than none.
-        if observed.hasStarted || !services.areServicesKnown { publishMissingAssignments(at: now) }
+        if services.wake(at: now) {
+            if !observed.hasStarted { restartPolicies() }
+            // Where nobody speaks of Services, an old Store is better than none.
+            if observed.hasStarted || !services.areServicesKnown {
+                services.recovery = AssignmentRecovery(store.snapshot, rowBytesMax: rowBytesMax)
+            }
+        }
+        publishMissingAssignments(at: now)
     }
 
     /// Adds the rows that the Store has and the table lacks: those who know them may be away, and
     /// after a restart of all machines there may be more than rumors carry in time.
     private mutating func publishMissingAssignments(at now: Instant) {
-        guard !leadership.isControlling else { return }
-        let revision = store.revision.number
-        var publisher = AssignmentPublisher()
-        for (group, plural) in [
-            ("", "services"), ("discovery.k8s.io", "endpointslices"), ("", "pods"),
-        ] {
-            let range = KeyRange.resource(group: group, resource: plural)
-            for (key, document) in store.snapshot.list(range, after: nil, limit: .max)
-            where plural != "pods" || gossip.table[.pod(key.namespace, key.name)] == nil {
-                guard let key = objectKey(key), let json = Self.object(document) else { continue }
-                _ = publisher.update(key, json, revision: revision)
-            }
+        guard var recovery = services.recovery.take(), !leadership.isControlling else { return }
+        let limit: Int = configuration.limits.controlLoadMax
+        for row in recovery.nextRows(missingFrom: gossip.table, limit: limit) {
+            stepGossip(.publish(row), at: now)
         }
-        var rows: [AssignmentKey: AssignmentEntry] = [:]
-        for row in publisher.entries(revision: revision) where gossip.table[row.key] == nil {
-            rows[row.key] = row
-        }
-        publish(rows, at: now)
+        if !recovery.isDone { services.recovery = recovery }
     }
 
     /// Keeps the routes to the Pods of every other machine, and what zones the machines are in.

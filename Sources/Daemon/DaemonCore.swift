@@ -4,7 +4,7 @@ package import Base
 import Control
 package import Gossip
 import JSON
-import Kubelet
+package import Kubelet
 import Objects
 package import Raft
 package import Store
@@ -26,7 +26,9 @@ package struct DaemonCore: Sendable {
     package internal(set) var store: StoreCore
     var api: APICore
     var control: ControlCore
-    var kubelet: KubeletCore
+    /// The warning Events that this node has recorded as leader, by their reason.
+    package var warningCounts: [String: UInt64] { control.warningCounts }
+    package internal(set) var kubelet: KubeletCore
     package internal(set) var services: ServicePublisher
     var routes: RouteTable = RouteTable()
 
@@ -302,7 +304,7 @@ package struct DaemonCore: Sendable {
                 kubeletEffects.recycle(&effects)
             }
         }
-        services.publish(into: &out)
+        services.publish(rows: gossip.table.count, at: now, into: &out)
         publishPolicies(into: &out)
         renewView()
         deadline = earliestDeadline

@@ -95,7 +95,10 @@ package enum DaemonEffect: Sendable {
     /// The complete set of routes to other machines' Pods.
     case setRoutes([PodRoute])
     /// The complete rules for Service addresses.
-    case setProxyRules(ProxyRules)
+    /// The shell writes them on a thread of its own, which takes a second in the largest clusters.
+    /// `isProvisional`: the node has only begun to hear of the Services, so the rules of an earlier
+    /// run are better.
+    indirect case setProxyRules(ServiceProxy, isProvisional: Bool)
     /// The complete rules for connections of this machine's Pods.
     case setPolicyRules(PolicyRules)
     /// This machine leads, or no longer does: take or give up the API's virtual address.

@@ -2,6 +2,7 @@ package import Base
 import Gossip
 import JSON
 package import Objects
+import Raft
 package import Store
 
 /// Whether a newcomer may join. Its token is a Secret as Kubernetes keeps bootstrap tokens:
@@ -38,6 +39,13 @@ extension DaemonCore {
                     "\"\(name)\" was removed at \(removedAt.rfc3339), after this token was created;"
                         + " create a new one with \"podmesh token create\"")
             }
+        }
+        let members: [MachineName] = raft.membership.members
+        if members.count >= configuration.raft.limits.membersMax, !members.contains(name) {
+            return StatusError(
+                .forbidden,
+                "the cluster has reached its limit of \(members.count) nodes; remove one with "
+                    + "\"podmesh members remove\"")
         }
         return identities.refusal(ofNewcomer: name, identityView)
     }

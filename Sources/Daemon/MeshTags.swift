@@ -1,5 +1,6 @@
 import Base
 import Control
+import Gossip
 import Objects
 
 /// The facts that a machine tells of itself in the mesh.
@@ -35,6 +36,7 @@ struct MeshTags {
 
     var tags: [String: String] {
         var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
+        tags[GossipMember.largeTablesTag] = "1"
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
         return tags

@@ -8,25 +8,36 @@ package import Services
 /// its proxy rules are provisional, so that the kernel keeps those of the previous run.
 ///
 /// Invariants:
-/// 1. Every change of the zone or the rules is announced by the next ``publish(into:)``, once.
-/// 2. The same rules are never published twice in a row.
-/// 3. Rules that have stopped being provisional never become so again.
+/// 1. Every change of the zone or the rules is announced once: at once, or in a large cluster by
+///    the ``deadline``.
+/// 2. Rules that have stopped being provisional never become so again.
 package struct ServicePublisher: Sendable {
     package private(set) var zone: DNSZone
     private var proxy: ServiceProxy
-    private var publishedRules: ProxyRules?
     private var isZoneStale: Bool = false
     private var isProxyStale: Bool = true
     private(set) var areServicesKnown: Bool = false
     /// When the wait for gossip ends: shortly after the first Service, or after a long silence.
     private var waitEnd: Instant?
+    /// Rows that are still being read from this node's Store; the rules wait for them.
+    var recovery: AssignmentRecovery?
+    private var pauseEnd: Instant = .zero
+
+    /// The first change after an announcement copies the zone and the proxy, which the shell then
+    /// shares. A pause of 1 ms for so many rows keeps that to a small part of the loop's time.
+    private static let rowsPerMillisecond: Int = 500
 
     init(_ configuration: DaemonConfiguration) {
-        zone = DNSZone(domain: configuration.clusterDomain)
+        zone = DNSZone(
+            domain: configuration.clusterDomain, podNetwork: configuration.proxy.clusterCIDR)
         proxy = ServiceProxy(configuration: configuration.proxy, machine: configuration.name)
     }
 
-    var deadline: Instant? { areServicesKnown ? nil : waitEnd }
+    var deadline: Instant? {
+        if recovery != nil { return .zero }
+        if isZoneStale || isProxyStale { return pauseEnd }
+        return areServicesKnown ? nil : waitEnd
+    }
 
     /// The node has started, and waits for gossip until `end` at most.
     mutating func beginWaiting(until end: Instant) { waitEnd = end }
@@ -55,7 +66,7 @@ package struct ServicePublisher: Sendable {
 
     /// Returns true when the wait for gossip has just ended.
     mutating func wake(at now: Instant) -> Bool {
-        guard let deadline, deadline <= now else { return false }
+        guard !areServicesKnown, let end = waitEnd, end <= now else { return false }
         waitEnd = nil
         areServicesKnown = zone.hasServices
         zone.isComplete = true
@@ -64,18 +75,12 @@ package struct ServicePublisher: Sendable {
         return true
     }
 
-    /// Tells the shell what changed since the last call.
-    mutating func publish(into out: inout Outbox<DaemonEffect>) {
-        if isZoneStale {
-            isZoneStale = false
-            out.append(.zoneChanged)
-        }
-        guard isProxyStale else { return }
-        isProxyStale = false
-        var rules: ProxyRules = proxy.rules
-        rules.isProvisional = !areServicesKnown
-        guard rules != publishedRules else { return }
-        publishedRules = rules
-        out.append(.setProxyRules(rules))
+    /// Tells the shell what changed since the last call. `rows` is the size of the table.
+    mutating func publish(rows: Int, at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        guard isZoneStale || isProxyStale, pauseEnd <= now, recovery == nil else { return }
+        pauseEnd = now + .milliseconds(Int64(rows / Self.rowsPerMillisecond))
+        if isZoneStale { out.append(.zoneChanged) }
+        if isProxyStale { out.append(.setProxyRules(proxy, isProvisional: !areServicesKnown)) }
+        (isZoneStale, isProxyStale) = (false, false)
     }
 }

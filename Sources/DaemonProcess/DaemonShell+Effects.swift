@@ -87,7 +87,8 @@ extension DaemonShell {
         case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
         case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
         case .setRoutes(let routes): network.setRoutes(routes)
-        case .setProxyRules(let rules): network.setProxyRules(rules)
+        case .setProxyRules(let proxy, let isProvisional):
+            network.setProxyRules(of: proxy, isProvisional: isProvisional)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)
         case .holdVirtualAddress(let isHolder): network.holdVirtualAddress(isHolder)
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }

@@ -180,6 +180,10 @@ extension DaemonShell {
             core.store.revision.number)
         text.add(
             .gauge, "podmesh_store_objects", "Objects in the store.", core.store.snapshot.count)
+        text.add(
+            .counter, "podmesh_controller_warnings_total",
+            "Warning Events that this node recorded as leader, by reason.",
+            core.warningCounts.sorted { $0.key < $1.key }.map { ([("reason", $0)], "\($1)") })
     }
 
     private func addRequests(to text: inout MetricsText) {

@@ -20,7 +20,7 @@ package final class MachineNetwork: Sendable {
     private let health: ProxyHealthServer
     private let logger: Logger
     private let queue = DispatchQueue(label: "podmesh.network")
-    private let waitingRules = NIOLockedValueBox<ProxyRules?>(nil)
+    private let waitingRules = NIOLockedValueBox<(proxy: ServiceProxy, isProvisional: Bool)?>(nil)
     private let waitingPolicies = NIOLockedValueBox<PolicyRules?>(nil)
 
     // Used on the queue only.
@@ -119,16 +119,18 @@ package final class MachineNetwork: Sendable {
         }
     }
 
-    package func setProxyRules(_ rules: ProxyRules) {
-        waitingRules.withLockedValue { $0 = rules }
+    package func setProxyRules(of proxy: ServiceProxy, isProvisional: Bool) {
+        waitingRules.withLockedValue { $0 = (proxy, isProvisional) }
         queue.async { [self] in
             let newest = waitingRules.withLockedValue { $0.take() }
             guard let newest else { return }
             let hadRules = hadRules ?? hasRules
             self.hadRules = hadRules
             guard !hadRules || !newest.isProvisional else { return }
-            self.rules = newest
-            load(newest)
+            let wanted: ProxyRules = newest.proxy.rules
+            guard wanted != rules else { return }
+            rules = wanted
+            load(wanted)
         }
     }
 

@@ -201,6 +201,7 @@ import Testing
 
     @Test func `a Service with very many endpoints written by hand takes no longer than others`() {
         var publisher = AssignmentPublisher()
+        publisher.rowBytesMax = 1_000
         let (key, document) = Self.service("s", [:])
         _ = publisher.update(key, document, revision: 1)
         let endpoints: JSON = [
@@ -214,7 +215,9 @@ import Testing
         }
         // As many as its row has room for.
         let size = rows.last.map(GossipCodec.encodedSize) ?? 0
-        #expect((GossipLimits.entryBytesMax / 2...GossipLimits.entryBytesMax).contains(size))
+        #expect((500...1_000).contains(size))
+        let kept = rows.last?.service?.manualEndpoints.count ?? 0
+        #expect(rows.last.map(publisher.omittedEndpoints) == 12_000 - kept)
     }
 
     @Test func `a Service that changes in other ways renews its own row only`() {

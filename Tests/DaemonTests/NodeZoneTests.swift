@@ -41,12 +41,12 @@ import Testing
 
     @Test func `rules are provisional until the machine has heard of the Services`() throws {
         let stranger = try OneMachine(isLeading: false)
-        #expect(stranger.proxyRules?.isProvisional == true)
+        #expect(stranger.areRulesProvisional == true)
         var machine = try OneMachine()
         machine.request(.post, "/api/v1/namespaces/default/services", body: Self.service)
         machine.wake(after: .milliseconds(20))
         machine.wake(after: .seconds(1))
-        #expect(machine.proxyRules?.isProvisional == false)
+        #expect(machine.areRulesProvisional == false)
     }
 
     @Test func `a machine that is alone says so, for routes of an earlier run to go`() throws {

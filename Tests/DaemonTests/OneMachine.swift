@@ -29,7 +29,9 @@ struct OneMachine {
     private(set) var barriers: [Ticket: Int] = [:]
     /// What requests about identities were refused for.
     private(set) var identityRefusals: [Ticket: StatusError] = [:]
-    private(set) var proxyRules: ProxyRules?
+    private var proxy: ServiceProxy?
+    var proxyRules: ProxyRules? { proxy?.rules }
+    private(set) var areRulesProvisional: Bool?
     private(set) var policyRules: [PolicyRules] = []
     private(set) var routes: [PodRoute]?
     private(set) var renewals: [IdentityBook.RenewalReason] = []
@@ -102,7 +104,7 @@ struct OneMachine {
                 hardState: RaftHardState(term: 1), snapshot: snapshot, entries: []),
             store: store, random: Random(seed: 2), now: now,
             wallTime: WallTime(seconds: 1_700_000_000))
-        proxyRules = nil
+        (proxy, areRulesProvisional) = (nil, nil)
         give(.start(seeds: []))
     }
 
@@ -156,7 +158,8 @@ struct OneMachine {
                     if isScanning { inputs.append(takeScan()) }
                 case .endWatch(let ticket): endedWatches.insert(ticket)
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error
-                case .setProxyRules(let rules): proxyRules = rules
+                case .setProxyRules(let newest, let isProvisional):
+                    (proxy, areRulesProvisional) = (newest, isProvisional)
                 case .setPolicyRules(let rules): policyRules.append(rules)
                 case .setRoutes(let newest): routes = newest
                 case .renewCertificates(let reason): renewals.append(reason)

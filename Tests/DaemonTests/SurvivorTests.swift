@@ -29,7 +29,7 @@ import Testing
         for _ in 0..<30 { machine.wake(after: .milliseconds(100)) }
         #expect(code("web.default", machine) == .noError)
         #expect(code("example.com.default", machine) == .nameError)
-        #expect(machine.proxyRules?.isProvisional == false)
+        #expect(machine.areRulesProvisional == false)
     }
 
     @Test func `names do not exist when its Store has none either`() throws {
@@ -37,6 +37,6 @@ import Testing
         try machine.restartAlone(holding: StoreCore())
         for _ in 0..<70 { machine.wake(after: .milliseconds(100)) }
         #expect(code("web.default", machine) == .nameError)
-        #expect(machine.proxyRules?.isProvisional == true)
+        #expect(machine.areRulesProvisional == true)
     }
 }

@@ -131,6 +131,8 @@ extension JourneyTests {
             let host = "busybox-2.\(headless)"
             let answers: [(question: [String], wanted: [String])] = [
                 ([host], [address]),
+                (["busybox-2.default-subdomain"], [address]),
+                (["busybox-2.default-subdomain.default"], [address]),
                 ([headless], [address]),
                 (["+tcp", host], [address]),
                 (["10-244-1-5.default.pod.cluster.local"], ["10.244.1.5"]),

@@ -306,8 +306,6 @@ import Testing
         #expect(
             SampleZone.zone.resolve(question, client: "10.244.1.5")
                 == .answer(DNSAnswer(answers: [record])))
-        #expect(SampleZone.zone.resolve(question) == .forward, "others ask for a foreign name")
-        #expect(SampleZone.zone.resolve(question, client: "192.0.2.1") == .forward)
     }
 
     @Test(

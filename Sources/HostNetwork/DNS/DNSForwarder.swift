@@ -114,6 +114,9 @@ final class DNSForwarder: Sendable {
         for server: SocketAddress, _ handler: UpstreamAnswer
     ) -> EventLoopFuture<any Channel> {
         DatagramBootstrap(group: eventLoop)
+            // The client says how large a response may be, and a smaller buffer would cut it.
+            .channelOption(
+                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 65_535))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(handler)

@@ -77,7 +77,26 @@ package final class DNSServer: Sendable {
             return
         }
         let zone = zone.withLockedValue { $0 }
-        switch zone.resolve(query.question, client: client) {
+        let resolution: DNSZone.Resolution = zone.resolve(query.question, client: client)
+        guard case .forward = resolution else {
+            return respond(resolution, to: query, limit: limit, reply)
+        }
+        forwarder.forward(bytes, overStream: overStream) { [self] response in
+            let zone: DNSZone = self.zone.withLockedValue { $0 }
+            if let local = zone.resolve(query.question, client: client, after: response) {
+                return respond(local, to: query, limit: limit, reply)
+            }
+            guard let response else { return respond(.forward, to: query, limit: limit, reply) }
+            reply(response)
+        }
+    }
+
+    /// What is still to be forwarded here has no upstream server.
+    private func respond(
+        _ resolution: DNSZone.Resolution, to query: DNSQuery, limit: Int,
+        _ reply: @escaping @Sendable ([UInt8]) -> Void
+    ) {
+        switch resolution {
         case .answer(let answer):
             let turned = answer.rotated(by: .random(in: 0 ... .max))
             reply(DNSCodec.encode(turned, to: query, bytesMax: limit))
@@ -92,10 +111,8 @@ package final class DNSServer: Sendable {
                 reply(DNSCodec.encode(answer, to: query, bytesMax: limit))
             }
         case .forward:
-            forwarder.forward(bytes, overStream: overStream) { response in
-                let failure = DNSAnswer(code: .serverFailure, isAuthoritative: false)
-                reply(response ?? DNSCodec.encode(failure, to: query, bytesMax: limit))
-            }
+            let failure = DNSAnswer(code: .serverFailure, isAuthoritative: false)
+            reply(DNSCodec.encode(failure, to: query, bytesMax: limit))
         }
     }
 }

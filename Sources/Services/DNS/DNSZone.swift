@@ -1,4 +1,4 @@
-import Base
+package import Base
 package import Gossip
 
 /// The cluster's DNS zone: names of Services, headless endpoints and Pods, kept from the rows of
@@ -8,6 +8,8 @@ package import Gossip
 package struct DNSZone: Sendable {
     package let domain: String
     private let domainLabels: [String]
+    /// The addresses of all Pods.
+    let podNetwork: IPv4Network?
     private var services: [Name: ServiceAssignment] = [:]
     /// What the assignment table says of Pods.
     private var pods: [Name: AssignmentValue] = [:]
@@ -30,7 +32,8 @@ package struct DNSZone: Sendable {
         var name: String
     }
 
-    package init(domain: String) {
+    package init(domain: String, podNetwork: IPv4Network? = nil) {
+        self.podNetwork = podNetwork
         self.domain = domain
         domainLabels = domain.lowercased().split(separator: ".").map(String.init)
     }
@@ -60,31 +63,15 @@ package struct DNSZone: Sendable {
         }
     }
 
-    /// Resolves a question. `client` is the asker's address: a Pod that asks for a short name
-    /// without walking its search path, as some resolvers do with names that hold a dot, is
-    /// answered as if it had (compare CoreDNS' `autopath`).
-    package func resolve(_ question: DNSQuestion, client: String? = nil) -> Resolution {
-        let resolution = resolveAbsolute(question)
-        guard case .forward = resolution, !question.name.isEmpty, let client,
-            let pod = podByAddress[client]
-        else { return resolution }
-        for suffix in ["\(pod.namespace).svc.", "svc.", ""] {
-            var longer = question
-            longer.name = "\(question.name).\(suffix)\(domain)"
-            switch resolveAbsolute(longer) {
-            case .answer(var answer) where answer.code == .noError:
-                answer.answers = answer.answers.map { $0.renamed(from: longer, to: question) }
-                return .answer(answer)
-            case .follow(let aliases, let target):
-                return .follow(aliases.map { $0.renamed(from: longer, to: question) }, target)
-            default: continue
-            }
-        }
-        return .forward
+    /// The namespace of the Pod that has this address.
+    func namespace(ofClient address: String) -> String? { podByAddress[address]?.namespace }
+
+    func hasService(_ name: String, in namespace: String) -> Bool {
+        services[Name(namespace: namespace, name: name)] != nil
     }
 
     /// `hops` counts the aliases that led here.
-    private func resolveAbsolute(_ question: DNSQuestion, hops: Int = 0) -> Resolution {
+    func resolveAbsolute(_ question: DNSQuestion, hops: Int = 0) -> Resolution {
         guard question.class == 1 else {
             return .answer(DNSAnswer(code: .refused, isAuthoritative: false))
         }
@@ -369,13 +356,6 @@ package struct DNSZone: Sendable {
         }
         let count = (namespaces[name.namespace] ?? 1) - 1
         namespaces[name.namespace] = count > 0 ? count : nil
-    }
-}
-
-extension DNSRecord {
-    fileprivate func renamed(from long: DNSQuestion, to short: DNSQuestion) -> DNSRecord {
-        guard name == long.name else { return self }
-        return DNSRecord(name: short.name, timeToLive: timeToLive, data: data)
     }
 }
 

@@ -7,9 +7,6 @@ package struct ProxyRules: Sendable, Equatable {
     package var datagramTargets: DatagramTargets
     /// What load balancers may ask of this machine.
     package var healthChecks: [HealthCheck]
-    /// Whether the machine has only begun to hear of the Services: the rules of an earlier run are
-    /// better than these.
-    package var isProvisional = false
 }
 
 /// Whether a machine has endpoints of a Service that keeps outside traffic where it arrives: load

@@ -2,7 +2,7 @@ package import Base
 package import Gossip
 
 /// Turns the assignment table into the nftables rules that give Services their addresses.
-package struct ServiceProxy: Sendable {
+package struct ServiceProxy: Sendable, Equatable {
     /// What a machine's rules depend on besides the assignment table.
     package struct Configuration: Sendable, Equatable {
         /// All Pods of the cluster; what they send elsewhere leaves under the machine's address.

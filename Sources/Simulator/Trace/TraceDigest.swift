@@ -74,7 +74,7 @@ enum TraceDigest {
             for route in routes {
                 digest.mix(route.podCIDR + route.gateway + (route.isTunnelled ? "!" : ""))
             }
-        case .setProxyRules(let rules): digest.mix(rules.script)
+        case .setProxyRules(let proxy, _): digest.mix(proxy.rules.script)
         case .setPolicyRules(let rules): digest.mix(rules.script(replacing: nil))
         case .guardPods(let pods):
             for pod in pods { digest.mix(pod.uid) }

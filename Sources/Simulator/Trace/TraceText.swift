@@ -116,7 +116,7 @@ enum TraceText {
         case .podFenced(let pod): "fenced \(pod.name)"
         case .configureNetwork(_, let podCIDR): "network \(podCIDR)"
         case .setRoutes(let routes): "\(routes.count) routes"
-        case .setProxyRules(let rules): "proxy rules, \(rules.script.utf8.count) B"
+        case .setProxyRules(let proxy, _): "proxy rules, \(proxy.rules.script.utf8.count) B"
         case .setPolicyRules(let rules): "policy rules, \(rules.chains.count) chains"
         case .holdVirtualAddress(let holds):
             holds ? "take the virtual address" : "give up the virtual address"

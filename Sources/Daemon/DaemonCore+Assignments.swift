@@ -1,0 +1,85 @@
+import Base
+import Control
+import Gossip
+import Objects
+import Store
+
+/// What this node publishes in the assignment table.
+extension DaemonCore {
+    /// Nodes of version 0.13 ignore larger rows, and would keep the endpoints of an older one.
+    var rowBytesMax: Int {
+        gossip.members.sorted.contains { $0.isLive && !$0.takesLargeTables }
+            ? GossipLimits.datagramEntryBytesMax : GossipLimits.entryBytesMax
+    }
+
+    /// A new leader repeats what the table should say; rows that it says already are no news.
+    mutating func republishAssignments(at now: Instant) {
+        publisher.rowBytesMax = rowBytesMax
+        let revision: UInt64 = store.snapshot.revision.number
+        let keys: Set<AssignmentKey> = Set(gossip.table.liveKeys + publisher.keys)
+        publish(keys.map { publisher.entry(of: $0, revision: revision) }, at: now)
+    }
+
+    /// Publishes the rows anew when the last node of version 0.13 has gone, or one has come.
+    mutating func reviewRowSize(at now: Instant) {
+        guard leadership.isControlling, !leadership.isLoading, publisher.rowBytesMax != rowBytesMax
+        else { return }
+        republishAssignments(at: now)
+    }
+
+    /// A row that others still held may reach the leader only after it compared its own table with
+    /// the Store. What the Store says otherwise is said again.
+    mutating func contradict(_ row: AssignmentEntry, at now: Instant) {
+        guard leadership.isControlling, !leadership.isLoading else { return }
+        let wanted: AssignmentEntry = publisher.entry(of: row.key, revision: store.revision.number)
+        guard wanted.value != row.value, wanted.revision > row.revision else { return }
+        stepGossip(.publish(wanted), at: now)
+    }
+
+    /// Gossips the rows that say something new, in the order of their keys.
+    mutating func publish(_ rows: [AssignmentEntry], at now: Instant) {
+        let notable: [AssignmentEntry] = rows.filter {
+            gossip.table[$0.key]?.value != $0.value || publisher.omittedEndpoints(of: $0) > 0
+        }
+        for row in notable.sorted(by: { $0.key < $1.key }) {
+            if gossip.table[row.key]?.value != row.value { stepGossip(.publish(row), at: now) }
+            let omitted: Int = publisher.omittedEndpoints(of: row)
+            guard omitted > 0 else { continue }
+            let advice: String =
+                publisher.rowBytesMax < GossipLimits.entryBytesMax
+                ? "upgrade the nodes of version 0.13" : "split the Service"
+            warn(
+                about: row.key, "EndpointsTruncated",
+                "\(omitted) endpoints get no DNS records or traffic, because they exceed the "
+                    + "limit of \(publisher.rowBytesMax) bytes for one Service; \(advice)", at: now)
+        }
+    }
+
+    mutating func onPublishRejected(
+        _ key: AssignmentKey, _ verdict: AssignmentVerdict, at now: Instant
+    ) {
+        let cause: String
+        switch verdict {
+        case .newer, .known, .kindMismatch: return
+        case .tooLarge(let bytes):
+            cause =
+                "its \(bytes) bytes exceed \(GossipLimits.entryBytesMax); use fewer ports, "
+                + "addresses or Services"
+        case .tableFull:
+            cause =
+                "there are \(GossipLimits.tableEntriesMax) Pods and Services, counting those "
+                + "deleted in the last 10 minutes; delete some, then update this object"
+        }
+        warn(
+            about: key, "FailedPublish", "DNS and Service rules miss this object: \(cause)", at: now
+        )
+    }
+
+    private mutating func warn(
+        about key: AssignmentKey, _ reason: String, _ message: String, at now: Instant
+    ) {
+        let object: ObjectKey = ObjectKey(
+            key.kind == .pod ? .pods : .services, namespace: key.namespace, name: key.name)
+        stepControl(.warning(object, reason: reason, message: message), at: now)
+    }
+}
