@@ -363,7 +363,7 @@ struct GossipCoreTests {
         #expect(bench.step(.publish(entry)) == [.assignmentChanged(entry)])
         #expect(bench.step(.publish(entry)) == [.publishRefused(entry.key, .known)])
         var pod = Samples.pod(2)
-        pod.services = (0..<20).map { "a-service-with-a-name-of-about-sixty-bytes-\($0)-and-more" }
+        pod.services = (0..<50_000).map { "a-service-with-a-name-of-about-fifty-bytes-\($0)" }
         let large = AssignmentEntry(key: .pod("default", "x"), revision: 9, value: .pod(pod))
         let size = GossipCodec.encodedSize(large)
         #expect(
