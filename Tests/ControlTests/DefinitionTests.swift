@@ -1,3 +1,4 @@
+import Base
 import Control
 import JSON
 import Objects
@@ -200,6 +201,7 @@ import Testing
         }
         cluster.settle()
         cluster.user { $0.must(.delete(ObjectKey(.namespaces, name: "shop"))) }
+        cluster.run(for: .seconds(5))
         cluster.settle()
         #expect(cluster.api[ObjectKey(.namespaces, name: "shop")] == nil)
         #expect(cluster.api.all(Self.widgets).map { $0["metadata"]?["name"] } == ["b"])

@@ -38,6 +38,7 @@ import Testing
         }
         cluster.settle()
         cluster.user { $0.must(.delete(shop)) }
+        cluster.run(for: .seconds(5))
         cluster.settle()
         return cluster
     }

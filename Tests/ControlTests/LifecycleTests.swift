@@ -178,6 +178,7 @@ import Testing
         #expect(cluster.api.all(.pods, in: "team").count == 3)
         #expect(cluster.api.all(.serviceAccounts, in: "team").count == 1)
         cluster.user { $0.must(.delete(home)) }
+        cluster.run(for: .seconds(5))
         let isSettled = cluster.settle()
         #expect(isSettled)
         #expect(cluster.api[home] == nil)

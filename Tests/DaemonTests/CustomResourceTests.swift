@@ -90,6 +90,8 @@ import Testing
         let former = try machine()
         var machine = try OneMachine(store: former.core.store)
         #expect(code(.delete, "/api/v1/namespaces/shop", on: &machine) == 200)
+        machine.give(.wallTime(WallTime(seconds: 1_700_000_005)))
+        machine.wake(after: .seconds(5))
         settle(&machine)
         #expect(machine.core.store.snapshot[Self.key("a", in: "shop")] == nil)
         #expect(code(.get, "/api/v1/namespaces/shop", on: &machine) == 404)

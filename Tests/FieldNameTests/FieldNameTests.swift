@@ -8,7 +8,7 @@ import Testing
 @Suite struct FieldNameTests {
     /// Keys that are not schema fields, separated by spaces. Without a file they pass anywhere.
     private static let allowList: [(file: String?, reason: String, keys: String)] = [
-        (nil, "resource names", "cpu memory ephemeral-storage"),
+        (nil, "resource names", "cpu memory storage ephemeral-storage"),
         (nil, "patch directives", "$patch $deleteFromPrimitiveList/finalizers"),
         ("StatusReport", "patch directive", "$setElementOrder/conditions"),
         ("QuotaUsage", "quota names", "services.nodeports services.loadbalancers requests.storage"),

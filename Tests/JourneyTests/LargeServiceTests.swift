@@ -24,8 +24,8 @@ extension JourneyTests {
                     "{apiVersion: v1, kind: Namespace, metadata: {name: large}}",
                     object(
                         "Service", "ports", "spec: {selector: {app: many}, ports: \(list(ports))}"),
-                    object("Service", "outside", "spec: {clusterIP: None}"),
                     object("Endpoints", "outside", "subsets: [{addresses: \(list(addresses))}]"),
+                    object("Service", "outside", "spec: {clusterIP: None}"),
                 ]
                 + services.map {
                     object("Service", $0, "spec: {selector: {app: many}, clusterIP: None}")
@@ -52,7 +52,7 @@ extension JourneyTests {
                 }
                 try await eventually("\(probe.name) reaches the last port") {
                     try await cluster.exec(
-                        probe.name, "wget", "-T", "2", "-qO-", "http://ports.large:21049"
+                        probe.name, "timeout", "5", "wget", "-qO-", "http://ports.large:21049"
                     ).trimmed == "many"
                 }
             }

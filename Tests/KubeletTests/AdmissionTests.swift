@@ -81,20 +81,25 @@ import Testing
 
     /// They were bound to the machine and deleted while its daemon was away.
     @Test func aThousandPodsThatAskedForAllThereIsAreAddedUp() {
-        let world = World(hasAPI: false)
+        let world = World(hasAPI: false) { $0.limits.podsMax = 2_000 }
+        // Until the machine is known, nothing is rejected.
+        world.restartDaemon(hasRuntime: false)
+        world.send(.runtimeReady(true, message: "container runtime network not ready"))
         for number in 0...1_100 {
             let memory: JSON = number == 1_100 ? "1Gi" : "8E"
             let container: JSON = [
                 "name": "main", "image": "busybox", "resources": ["requests": ["memory": memory]],
             ]
-            var pod = makePod("p\(10_000 + number)", spec: ["containers": [container]])
-            if number < 1_100 {
-                pod["metadata"]?["deletionTimestamp"] = .string(world.wall.rfc3339)
-                pod["metadata"]?["deletionGracePeriodSeconds"] = 30
+            let pod = makePod("p\(10_000 + number)", spec: ["containers": [container]])
+            guard number == 1_100 else {
+                world.objects[Pod(pod).key] = pod
+                continue
             }
-            world.objects[Pod(pod).key] = pod
+            world.tellPods()
+            world.run(for: .milliseconds(20))
+            world.send(.machine(world.machine))
+            world.apply(pod)
         }
-        world.tellPods()
         world.run(for: .milliseconds(20))
         #expect(world.pod("p11100")?.status["reason"] == "OutOfmemory")
     }
