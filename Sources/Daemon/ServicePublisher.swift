@@ -24,8 +24,8 @@ package struct ServicePublisher: Sendable {
     private var pauseEnd: Instant = .zero
 
     /// The first change after an announcement copies the zone and the proxy, which the shell then
-    /// shares. A pause of 1 ms for so many rows keeps that to a small part of the loop's time.
-    private static let rowsPerMillisecond: Int = 500
+    /// shares. A pause of 1 ms for so many rows keeps that to about a tenth of the loop's time.
+    private static let rowsPerMillisecond: Int = 100
 
     init(_ configuration: DaemonConfiguration) {
         zone = DNSZone(

@@ -29,6 +29,7 @@ import Store
 ///
 ///     GET    members         the mesh as this machine sees it
 ///     DELETE members/NAME    bar a machine and forget it; ?alive=true even if it is alive
+///     POST   leave           the same for this machine, whose daemon then exits
 ///     GET    keyring         the authorities and every machine's certificates
 ///     POST   keyring/rotate  change to a new authority; ?keepOldSeconds=N
 ///     POST   keyring/hurry   end that change at once
@@ -38,6 +39,7 @@ import Store
 package struct ClusterRoutes: Sendable {
     static let prefix = "/podmesh/v1/"
     package static let membersPath = prefix + "members"
+    package static let leavePath: String = prefix + "leave"
     package static let statusPath = prefix + "status"
     package static let kubeconfigPath = prefix + "kubeconfig"
     package static let snapshotPath = prefix + "snapshot"
@@ -97,6 +99,8 @@ package struct ClusterRoutes: Sendable {
         case (.DELETE, _) where path.hasPrefix(Self.membersPath + "/"):
             let name = String(path.dropFirst(Self.membersPath.count + 1))
             onLoop(exchange) { try remove(name, query, with: $0, $1) }
+        case (.POST, Self.leavePath):
+            onLoop(exchange) { submit(.leave, to: $0, $1) { _ in Array("{}".utf8) } }
         case (.GET, Self.keyringPath): onLoop(exchange) { try keyring(of: $0) }
         case (.POST, Self.rotatePath): onLoop(exchange) { try rotate(query, with: $0, $1) }
         case (.POST, Self.hurryPath):

@@ -56,6 +56,7 @@ extension DaemonConfiguration {
             control: control, kubelet: kubelet,
             proxy: ServiceProxy.Configuration(clusterCIDR: pods, serviceCIDR: services),
             clusterDomain: machine.dns.clusterDomain)
+        api.version.platform = "linux/\(MachineFacts.hostArchitecture)"
         bridge = machine.network.bridge
         hasMoved = !identity.isCertified(for: machine)
     }
@@ -67,7 +68,7 @@ extension DaemonConfiguration {
         kubelet.clusterDomain = machine.dns.clusterDomain
         kubelet.podRoot = machine.kubelet.podDirectory
         kubelet.podLogRoot = machine.kubelet.logDirectory
-        kubelet.cgroupRoot = "/kubepods"
+        kubelet.cgroupRoot = KubeletConfiguration.standardCgroupRoot
         kubelet.acceptsPresentImages = machine.kubelet.acceptPresentImages
         kubelet.staticPodSources = machine.kubelet.staticPodURL.isEmpty
             ? [.file] : [.file, .http]

@@ -30,12 +30,6 @@ package struct DaemonRunner: Sendable {
 
     /// How long the restart notice and the goodbye may take before the process ends anyway.
     private static let leaveTimeout = TimeAmount.seconds(4)
-    /// How often the runtime is asked whether it is ready.
-    private static let readinessPeriod = Duration.seconds(5)
-    private static let readinessRetry = Duration.milliseconds(50)
-    /// How often it is looked whether the machine is what it was: its runtime may be a newer one,
-    /// and its resolver another one.
-    private static let factsPeriod = Duration.seconds(60)
     /// The API's threads evaluate requests, so a machine with more processors gets more of them.
     private static let apiThreads = max(2, min(16, System.coreCount))
 
@@ -87,6 +81,7 @@ package struct DaemonRunner: Sendable {
         network.prepare()
         network.holdVirtualAddress(false)
         await enter(shell, identity)
+        Systemd.notifyReady()
         logger.info(
             """
             \(configuration.name) serves \
@@ -95,8 +90,9 @@ package struct DaemonRunner: Sendable {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { try? await runtime.run() }
             group.addTask { await shell.jobs.run() }
-            group.addTask { await watchRuntime(runtime, shell) }
-            group.addTask { await watchExits(runtime, shell) }
+            let watch: RuntimeWatch = RuntimeWatch(configuration: configuration, shell: shell)
+            group.addTask { await watch.watchReadiness() }
+            group.addTask { await watch.watchExits() }
             group.addTask { await StaticPodWatch(configuration, shell, logger).run() }
             await waitForStop(shell, server)
             runtime.shutDown()
@@ -278,52 +274,6 @@ package struct DaemonRunner: Sendable {
         shell.deliver(.start(seeds: seeds))
         guard let bootstrap = identity.bootstrap else { return }
         shell.deliver(.bootstrap(bootstrap.map(\.operation)))
-    }
-
-    // MARK: The runtime
-
-    /// Tells the kubelet what the machine is and whether the runtime answers.
-    private func watchRuntime(_ runtime: RuntimeClient, _ shell: DaemonShell) async {
-        var told: MachineFacts?
-        var nextLook = ContinuousClock.now
-        var lastReport: String?
-        while !Task.isCancelled {
-            if nextLook <= .now, var facts = await facts(of: runtime) {
-                nextLook = .now + Self.factsPeriod
-                // Some file systems tell another size each time.
-                facts.ephemeralStorageBytes =
-                    told?.ephemeralStorageBytes ?? facts.ephemeralStorageBytes
-                if facts != told { shell.deliver(.kubelet(.machine(facts))) }
-                told = facts
-            }
-            let state = await runtime.readiness()
-            let report = state.message.isEmpty ? "ready" : "not ready: \(state.message)"
-            if report != lastReport {
-                shell.deliver(.kubelet(.runtimeReady(state.isReady, message: state.message)))
-                shell.logger.info("container runtime \(report)")
-            }
-            lastReport = report
-            try? await Task.sleep(
-                for: state.message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
-        }
-    }
-
-    /// Nil while the runtime does not answer.
-    private func facts(of runtime: RuntimeClient) async -> MachineFacts? {
-        guard let version = await runtime.version(), let features = await runtime.features()
-        else { return nil }
-        var facts = MachineFacts.ofThisMachine(disk: configuration.dataDirectory, runtime: version)
-        facts.runtime = features
-        return facts
-    }
-
-    private func watchExits(_ runtime: RuntimeClient, _ shell: DaemonShell) async {
-        while !Task.isCancelled {
-            try? await runtime.watchNotices { notice in
-                shell.deliver(.kubelet(.containerExited(id: notice.id)))
-            }
-            try? await Task.sleep(for: Self.readinessRetry)
-        }
     }
 
     // MARK: Stop

@@ -74,9 +74,7 @@ extension DaemonShell {
         case .gatherUsage(let ticket, let query, let machines):
             gatherUsage(ticket, query, from: machines)
         case .measureUsage(let machines):
-            gatherReports(of: machines).whenSuccess { [self] reports in
-                deliver(.usage(Array(reports.values)))
-            }
+            gatherReports(of: machines).whenSuccess { self.deliver(.usage(Array($0.values))) }
         case .sign(let ticket, let request): sign(ticket, request)
         case .serveOpenIDKeys(let ticket): respond(ticket, openIDKeys)
         case .callWebhook(let ticket, let call): ask(call, ticket)

@@ -14,10 +14,10 @@ package final class PeersFile: Sendable {
     /// last list is.
     private let waiting = NIOLockedValueBox<[GossipMember]?>(nil)
 
-    init(dataDirectory: String) { path = dataDirectory + "/peers.json" }
+    package init(dataDirectory: String) { path = dataDirectory + "/peers.json" }
 
     /// The members of the last run; none when the file is missing or unreadable.
-    func read() -> [IdentityDirectory.Seed] {
+    package func read() -> [IdentityDirectory.Seed] {
         guard let data = try? Data(contentsOf: URL(fileURLWithPath: path)) else { return [] }
         return Self.seeds(in: Array(data)) ?? []
     }

@@ -1,8 +1,18 @@
+import Glibc
+
 /// The network of the Pods of one machine: a bridge, and an address for each Pod out of the
 /// machine's block. Pods of other machines are reached by routes, not by this.
 package enum CNIConfiguration {
     /// The file's name; the runtime takes the first one of the folder by name.
-    package static let fileName = "10-podmesh.conflist"
+    package static let fileName = "00-podmesh.conflist"
+    /// Where the plugins record the addresses in use.
+    static let addressDirectory: String = "/run/podmesh-cni"
+
+    /// Nodes set up by version 0.13 keep its name, before which a user may have put another file.
+    package static func path(in directory: String) -> String {
+        let older: String = "\(directory)/10-podmesh.conflist"
+        return access(older, F_OK) == 0 ? older : "\(directory)/\(fileName)"
+    }
 
     /// The network configuration list that the runtime hands to the CNI plugins.
     ///
@@ -31,7 +41,7 @@ package enum CNIConfiguration {
                 "type": "host-local",
                 "ranges": [[{ "subnet": "\(podCIDR)" }]],
                 "routes": [{ "dst": "0.0.0.0/0" }],
-                "dataDir": "/run/podmesh-cni"
+                "dataDir": "\(addressDirectory)"
               }
             },
             { "type": "portmap", "capabilities": { "portMappings": true } },

@@ -25,8 +25,10 @@ package struct MachineInterface: Equatable, Sendable {
     package init?(of address: String, in listing: String) {
         for line in listing.split(separator: "\n") {
             let words = line.split(separator: " ").map(String.init)
-            guard words.count > 3, words[3].hasPrefix("\(address)/"),
-                let segment = IPv4Network(words[3])
+            // A point-to-point address is followed by `peer` and the other end's network.
+            let isPaired: Bool = words.count > 5 && words[3] == address && words[4] == "peer"
+            guard words.count > 3, isPaired || words[3].hasPrefix("\(address)/"),
+                let segment = IPv4Network(words[isPaired ? 5 : 3])
             else { continue }
             self.init(name: words[1], segment: segment)
             return

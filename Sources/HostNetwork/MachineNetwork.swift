@@ -22,6 +22,21 @@ package final class MachineNetwork: Sendable {
     private let queue = DispatchQueue(label: "podmesh.network")
     private let waitingRules = NIOLockedValueBox<(proxy: ServiceProxy, isProvisional: Bool)?>(nil)
     private let waitingPolicies = NIOLockedValueBox<PolicyRules?>(nil)
+    private let failures: NIOLockedValueBox<[RuleSet: String]> = NIOLockedValueBox([:])
+
+    private enum RuleSet: String, CaseIterable {
+        case services = "Service"
+        case policies = "NetworkPolicy"
+    }
+
+    /// Why the kernel lacks the current rules; empty while it has them.
+    package var problems: [HostProblem] {
+        RuleSet.allCases.compactMap { rules in
+            failures.withLockedValue { $0[rules] }.map {
+                HostProblem("cannot load \(rules.rawValue) rules: \($0)", fix: "podmesh doctor")
+            }
+        }
+    }
 
     // Used on the queue only.
     private nonisolated(unsafe) var routes: RouteTable
@@ -54,6 +69,7 @@ package final class MachineNetwork: Sendable {
         queue.async { [self] in
             attempt(forwardPackets)
             attempt(filterBridge)
+            attempt(FirewallExceptions(configuration).restore)
             health.start()
             restoreLater()
         }
@@ -68,9 +84,10 @@ package final class MachineNetwork: Sendable {
             // What a machine forbids was said at the start.
             try? forwardPackets()
             try? filterBridge()
+            attempt(FirewallExceptions(configuration).restore)
             attempt { () throws(ShellError) in try routes.restore() }
             restoreRules()
-            attempt { () throws(ShellError) in try policies.restore() }
+            attempt(loading: .policies) { () throws(ShellError) in try policies.restore() }
             if holdsVirtualAddress { updateVirtualAddress(isNews: false) }
             restoreLater()
         }
@@ -147,7 +164,7 @@ package final class MachineNetwork: Sendable {
 
     private func load(_ rules: ProxyRules) {
         areRulesLoaded = false
-        attempt { () throws(ShellError) in
+        attempt(loading: .services) { () throws(ShellError) in
             try SystemCommand.run("nft", ["-f", "-"], input: rules.script)
             areRulesLoaded = true
             keepConnections()
@@ -161,7 +178,7 @@ package final class MachineNetwork: Sendable {
         queue.async { [self] in
             let newest = waitingPolicies.withLockedValue { $0.take() }
             guard let newest else { return }
-            attempt { () throws(ShellError) in try policies.load(newest) }
+            attempt(loading: .policies) { () throws(ShellError) in try policies.load(newest) }
         }
     }
 
@@ -215,7 +232,7 @@ package final class MachineNetwork: Sendable {
             attempt { () throws(ShellError) in try routes.setPodCIDR(podCIDR) }
             let text = CNIConfiguration.conflist(
                 podCIDR: podCIDR, bridge: configuration.bridge, mtu: configuration.mtu)
-            let path = configuration.cniConfigurationDirectory + "/" + CNIConfiguration.fileName
+            let path = CNIConfiguration.path(in: configuration.cniConfigurationDirectory)
             // The runtime has no network while it reads a new file.
             guard FileManager.default.contents(atPath: path) != Data(text.utf8) else {
                 return completion(.success(()))
@@ -233,10 +250,16 @@ package final class MachineNetwork: Sendable {
         }
     }
 
-    private func attempt(_ action: () throws(ShellError) -> Void) {
+    private func attempt(_ action: () throws(ShellError) -> Void) { attempt(loading: nil, action) }
+
+    private func attempt(loading rules: RuleSet?, _ action: () throws(ShellError) -> Void) {
+        var failure: String?
+        defer { if let rules { failures.withLockedValue { $0[rules] = failure } } }
         do throws(ShellError) {
             try action()
         } catch {
+            // nft goes on to quote the script.
+            failure = String(error.description.prefix { $0 != "\n" }.prefix(300))
             logger.error(
                 "failed to configure the node's network", metadata: ["error": "\(error)"])
         }

@@ -34,9 +34,16 @@ extension MachineFacts {
         var system = utsname()
         if uname(&system) == 0 {
             facts.kernelVersion = text(&system.release)
-            facts.architecture = goArchitecture(text(&system.machine))
         }
+        facts.architecture = hostArchitecture
         return facts
+    }
+
+    /// By Go's name.
+    package static var hostArchitecture: String {
+        var system: utsname = utsname()
+        uname(&system)
+        return goArchitecture(text(&system.machine))
     }
 
     /// The folder has one like `hugepages-2048kB` for each size.

@@ -25,6 +25,7 @@ package struct KubeletConfiguration: Sendable, Equatable {
     package var podLogRoot = "/var/log/pods"
     /// The cgroup above all Pods; empty leaves the choice to the runtime.
     package var cgroupRoot = ""
+    package static let standardCgroupRoot: String = "/kubepods"
     /// Processes and threads of one Pod (`podPidsLimit`); nil is without limit.
     package var podProcessesMax: Int64?
     /// The lowest number of the machine that stands for a user or group of a user namespace.

@@ -111,6 +111,7 @@ package struct KubeletCore: Sendable {
             configuration.resolver = facts.resolver ?? configuration.resolver
             configuration.hostsFile = facts.hostsFile ?? configuration.hostsFile
             areResizesStale = true
+        case .hostProblem(let problem): node.hostProblem = problem
         case .runtimeReady(let isReady, let message):
             onRuntimeReady(isReady, message, now, &out)
         case .contact(let contact):

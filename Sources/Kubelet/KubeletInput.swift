@@ -11,6 +11,9 @@ package enum KubeletInput: Sendable {
     /// Whether the runtime answers; the message says why not, or what its network is missing,
     /// which only Pods with the machine's own network do without.
     case runtimeReady(Bool, message: String)
+    /// Why the machine cannot start Pods or load its rules, though the runtime is ready; nil if it
+    /// can.
+    case hostProblem(String?)
     /// This machine was in contact with the cluster at that instant, and knows what was decided
     /// about its Pods before. Fenced Pods run for a while from then on; before the first of a run,
     /// none is started.

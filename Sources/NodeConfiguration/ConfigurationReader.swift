@@ -1,4 +1,6 @@
 import Base
+import Foundation
+import YAML
 import Yams
 
 /// What is wrong in a configuration file, and where: `FILE:LINE:COLUMN: message`.
@@ -20,7 +22,7 @@ package struct ConfigurationError: Error, CustomStringConvertible, Equatable {
 /// Walks one YAML mapping and remembers which of its fields were asked for, so that a field
 /// that nobody knows is refused with its place and the nearest known name.
 final class ConfigurationReader {
-    private let file: String
+    let file: String
     private let path: String
     private let mapping: Node.Mapping?
     private var known: [String] = []
@@ -40,6 +42,9 @@ final class ConfigurationReader {
             throw Self.error(file, node, "\(name) must be a mapping")
         }
     }
+
+    /// Of a mapping whose keys the user chooses.
+    var keys: [String] { mapping?.compactMap(\.key.string) ?? [] }
 
     func string(_ name: String, or fallback: String) throws(ConfigurationError) -> String {
         guard let node = node(name) else { return fallback }
@@ -160,4 +165,29 @@ func editDistance(_ left: String, _ right: String) -> Int {
         previous = current
     }
     return previous[right.count]
+}
+
+extension ConfigurationReader {
+    convenience init(contentsOf file: String) throws(ConfigurationError) {
+        guard let data = try? Data(contentsOf: URL(filePath: file)) else {
+            let problem: String =
+                access(file, R_OK) == 0 ? "is not a file" : String(cString: strerror(errno))
+            throw ConfigurationError(
+                file: file, line: nil, column: nil,
+                message: "\(problem); use --config to choose a file")
+        }
+        try self.init(bytes: Array(data), file: file)
+    }
+
+    convenience init(bytes: [UInt8], file: String) throws(ConfigurationError) {
+        let root: Node?
+        do {
+            root = try Yams.compose(yaml: YAMLDocument.only(in: bytes))
+        } catch {
+            let fault: YAMLBody.Malformed = error as? YAMLBody.Malformed ?? .init(error)
+            throw ConfigurationError(
+                file: file, line: fault.line, column: fault.column, message: fault.reason)
+        }
+        try self.init(file: file, node: root)
+    }
 }

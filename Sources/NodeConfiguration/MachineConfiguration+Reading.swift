@@ -1,45 +1,26 @@
 import Base
-import Foundation
 import Kubelet
 import OutboundHTTP
 import Raft
-import YAML
-import Yams
 
 extension MachineConfiguration {
     /// Reads and checks a configuration file.
     package init(contentsOf file: String) throws(ConfigurationError) {
-        guard let data = try? Data(contentsOf: URL(filePath: file)) else {
-            let problem: String =
-                access(file, R_OK) == 0 ? "is not a file" : String(cString: strerror(errno))
-            throw ConfigurationError(
-                file: file, line: nil, column: nil,
-                message: "\(problem); use --config to choose a file")
-        }
-        try self.init(bytes: Array(data), file: file)
+        try self.init(ConfigurationReader(contentsOf: file))
     }
 
     /// Reads and checks the text of a configuration; `file` is only named in errors.
     package init(yaml text: String, file: String) throws(ConfigurationError) {
-        try self.init(bytes: Array(text.utf8), file: file)
+        try self.init(ConfigurationReader(bytes: Array(text.utf8), file: file))
     }
 
-    private init(bytes: [UInt8], file: String) throws(ConfigurationError) {
-        let root: Node?
-        do {
-            root = try Yams.compose(yaml: YAMLDocument.only(in: bytes))
-        } catch {
-            let fault: YAMLBody.Malformed = error as? YAMLBody.Malformed ?? .init(error)
-            throw ConfigurationError(
-                file: file, line: fault.line, column: fault.column, message: fault.reason)
-        }
-        let reader = try ConfigurationReader(file: file, node: root)
+    private init(_ reader: ConfigurationReader) throws(ConfigurationError) {
         let nameText = try reader.required("name")
         guard let name = MachineName(nameText) else {
             try reader.check(
                 "name", false,
                 "must be a DNS name: lower-case letters, digits, \"-\" and \".\"")
-            throw ConfigurationError(file: file, line: nil, column: nil, message: "bad name")
+            throw ConfigurationError(file: reader.file, line: nil, column: nil, message: "bad name")
         }
         self.name = name
         address = try reader.required("address")

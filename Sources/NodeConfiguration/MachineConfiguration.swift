@@ -45,6 +45,13 @@ package struct MachineConfiguration: Sendable, Equatable {
             ? "\(dataDirectory)/manifests" : kubelet.staticPodDirectory
     }
 
+    /// Image archives in it are imported when the daemon starts.
+    package var imageDirectory: String { "\(dataDirectory)/images" }
+
+    /// Whether the node runs a containerd instance of its own, instead of the system's.
+    package var hasOwnContainerd: Bool { containerRuntime.endpoint == Self.ownContainerdSocket }
+    package static let ownContainerdSocket: String = "/run/podmesh/containerd/containerd.sock"
+
     package struct Mesh: Sendable, Equatable {
         /// The UDP port of the gossip protocol.
         package var port = 7946

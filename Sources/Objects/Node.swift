@@ -63,3 +63,9 @@ package struct Toleration: Sendable, Equatable {
         }
     }
 }
+
+extension Node {
+    /// The reason of `Ready=False` on a node that cannot start Pods or load its rules. It takes no
+    /// new Pods and keeps those that run: the same problem may have struck all nodes.
+    package static let hostProblemReason: String = "HostProblem"
+}

@@ -27,6 +27,8 @@ package struct HTTPClient: Sendable {
     package struct Response: Sendable {
         package var code: Int
         package var body: [UInt8]
+        /// The server's clock, as its `Date` header shows it.
+        package var date: String?
 
         package init(code: Int, body: [UInt8]) {
             self.code = code
@@ -191,7 +193,8 @@ private final class ResponseCollector: ChannelInboundHandler {
             if body.count > bytesMax { fail(AnswerTooLarge()) }
         case .end:
             guard let head = head.take() else { return }
-            let response = HTTPClient.Response(code: Int(head.status.code), body: body)
+            var response = HTTPClient.Response(code: Int(head.status.code), body: body)
+            response.date = head.headers.first(name: "date")
             body = []
             promise.take()?.succeed((response, head.isKeepAlive))
         }

@@ -5,7 +5,7 @@ package import HostSystem
 package import JSON
 package import Store
 
-/// What a newcomer presents: `ID.SECRET@FINGERPRINT`.
+/// What a newcomer presents: `ID.SECRET@FINGERPRINT`, and from `podmesh up` also `@ADDRESS:PORT`.
 ///
 /// The identifier and the secret have the form of Kubernetes' bootstrap tokens; the fingerprint
 /// of the authority lets the newcomer check whom it talks to before it says the secret.
@@ -16,6 +16,8 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
     package var secret: String
     /// SHA-256 of the authority's certificate in hexadecimal.
     package var fingerprint: String
+    /// The API of a node to join through.
+    package var server: String?
 
     package init(id: String, secret: String, fingerprint: String) {
         self.id = id
@@ -32,8 +34,8 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
     package init(parsing text: String) throws(ShellError) {
         let halves = text.split(separator: "@", omittingEmptySubsequences: false)
         let parts = (halves.first ?? "").split(separator: ".", omittingEmptySubsequences: false)
-        guard halves.count == 2, parts.count == 2, parts[0].count == 6, parts[1].count == 16,
-            halves[1].count == 64
+        guard (2...3).contains(halves.count), parts.count == 2, parts[0].count == 6,
+            parts[1].count == 16, halves[1].count == 64
         else {
             throw ShellError(
                 .badRequest, "read the join token",
@@ -42,9 +44,12 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
         }
         self.init(
             id: String(parts[0]), secret: String(parts[1]), fingerprint: String(halves[1]))
+        server = halves.dropFirst(2).first.map(String.init)
     }
 
-    package var description: String { "\(id).\(secret)@\(fingerprint)" }
+    package var description: String {
+        "\(id).\(secret)@\(fingerprint)" + (server.map { "@\($0)" } ?? "")
+    }
 
     private static func randomText(_ count: Int) -> String {
         let alphabet = Array("abcdefghijklmnopqrstuvwxyz0123456789")

@@ -116,8 +116,8 @@ struct GuardCommand: ParsableCommand {
     var file: String
 
     func run() throws {
-        // What is sent to the daemon's session is not for the guard.
-        setsid()
+        try? File(opening: "/proc/self/comm", O_WRONLY).write(Array(GuardProcess.name.utf8))
+        Systemd.leaveUnit(forCgroup: GuardProcess.name)
         try GuardProcess(file: GuardFile(path: file)).run()
     }
 }

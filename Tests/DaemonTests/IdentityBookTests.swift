@@ -262,6 +262,14 @@ struct RemovalTests {
                 .contains("quorum") == true)
     }
 
+    @Test func `a node that is reset leaves, unless it is the last voter`() throws {
+        var identities = try Identities()
+        try identities.decide(.leave, by: "c")
+        #expect(identities.book.removed == [Identities.name("c")])
+        identities.voters = [Identities.name("a")]
+        #expect(refusal { try identities.decide(.leave) }?.contains("quorum") == true)
+    }
+
     @Test func `removing twice changes nothing`() throws {
         var identities = try Identities()
         identities.live.remove(Identities.name("c"))

@@ -51,6 +51,16 @@ extension JourneyTests {
                     #expect(answer.trimmed == "3000000", "\(client) asks \(target): \(answer)")
                 }
             }
+            // The node's address becomes the second of its interface; masquerading takes the first.
+            let other = "\(cluster.networks[0]).99"
+            let own = "\(cluster.address(of: left))/24 dev eth0"
+            let reordered = try await cluster.inside(
+                left, "sh", "-ec",
+                """
+                sysctl net.ipv4.conf.eth0.promote_secondaries=1
+                ip address add \(other)/24 dev eth0; ip address del \(own); ip address add \(own)
+                """)
+            #expect(reordered.succeeded, "\(reordered)")
             // Each machine opens the port of the Pod that the other one has.
             for (machine, port) in [(left, 30_092), (right, 30_091)] {
                 let answer = try await Command(
@@ -60,6 +70,9 @@ extension JourneyTests {
                 ).run()
                 #expect(answer.trimmed == "3000000", "\(machine): \(answer)")
             }
+            let flows = try await cluster.inside(left, "conntrack", "--dump", "--proto", "udp")
+            #expect(flows.output.contains("dport=4789"), "\(flows)")
+            #expect(!flows.output.contains(other), "\(flows)")
         }
     }
 }

@@ -50,7 +50,8 @@ import Testing
             lines.append("    ip saddr . ip daddr { \(hairpins) } masquerade fully-random")
         }
         lines += [
-            "    meta mark and 0x4000 == 0x4000 masquerade fully-random",
+            "    meta mark and 0x4000 == 0x4000 meta mark set meta mark xor 0x4000 "
+                + "masquerade fully-random",
             "    ip saddr 10.244.0.0/16 ip daddr != 10.244.0.0/16 "
                 + "fib daddr type != local masquerade fully-random",
             "  }",
@@ -172,25 +173,25 @@ import Testing
                 clientIPAffinitySeconds: 60))
         let client =
             "ip saddr . (ip daddr and 0.0.0.0 xor 10.96.0.11) . meta l4proto . "
-            + "(th dport and 0 xor 80)"
+            + "(meta mark and 0 xor 80)"
         let pods = (1...2).map {
             SampleZone.pod("p\($0)", ["10.244.1.\($0)"], services: ["sticky"])
         }
         let rules = SampleProxy.proxy([service] + pods).rules
         #expect(
             rules.chain("service-0") == [
-                "ct mark set \(client) map @affinity",
+                "ct mark set \(client) map @clients",
                 "ct mark vmap { 183763201 : goto service-0-0, 183763202 : goto service-0-1 }",
                 "numgen random mod 2 vmap { 0 : goto service-0-0, 1 : goto service-0-1 }",
             ])
         #expect(
             rules.chain("service-0-1") == [
                 "ct mark set 0",
-                "update @affinity { \(client) timeout 60s : 183763202 }",
+                "update @clients { \(client) timeout 60s : 183763202 }",
                 "meta l4proto tcp dnat to 10.244.1.2:80",
             ])
-        #expect(rules.script.contains("  map affinity {\n"))
-        #expect(!SampleProxy.script([Self.web] + Self.pods).contains("affinity"))
+        #expect(rules.script.contains("  map clients {\n"))
+        #expect(!SampleProxy.script([Self.web] + Self.pods).contains("clients"))
     }
 
     @Test func `endpoints written by hand serve the ports that have the Service's names`() {

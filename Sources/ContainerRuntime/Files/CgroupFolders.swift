@@ -39,8 +39,24 @@ package enum CgroupFolders {
     /// - Returns: whether it is gone.
     @discardableResult
     package static func removeIfEmpty(_ group: String) throws -> Bool {
-        guard let parts = try? parts(of: group) else { return true }
-        return try hierarchies().map { removeIdle($0.folder(parts)) }.allSatisfy { $0 }
+        try folders(of: group).map { removeIdle($0) }.allSatisfy { $0 }
+    }
+
+    /// Where a group may be: in each hierarchy, under the name that either cgroup driver gives it.
+    /// So the guard and the statistics need not know which driver the runtime uses.
+    private static func folders(of group: String) throws -> [String] {
+        guard let parts = try? parts(of: group) else { return [] }
+        let slice: [String] = SystemdSlice(cgroup: group).parts
+        return try hierarchies().flatMap { [$0.folder(parts), $0.folder(slice)] }
+    }
+
+    static func exists(_ group: String) -> Bool {
+        ((try? folders(of: group)) ?? []).contains { access($0, F_OK) == 0 }
+    }
+
+    /// The kernel's own files have a dot in their names.
+    private static func isGroup(_ name: String) -> Bool {
+        !name.contains(".") || name.hasSuffix(".scope") || name.hasSuffix(".slice")
     }
 
     @discardableResult
@@ -48,14 +64,13 @@ package enum CgroupFolders {
         if rmdir(folder) == 0 || errno == ENOENT { return true }
         // The kernel refuses as long as there are processes or other groups in it.
         guard errno == EBUSY, let names = try? FileTree.entries(of: folder) else { return false }
-        for name in names where !name.contains(".") { removeIdle("\(folder)/\(name)") }
+        for name in names where isGroup(name) { removeIdle("\(folder)/\(name)") }
         return rmdir(folder) == 0
     }
 
     /// Ends every process in a group and in the groups below it. What cannot be read has none.
     package static func kill(_ group: String) {
-        guard let parts = try? parts(of: group) else { return }
-        for hierarchy in (try? hierarchies()) ?? [] { kill(in: hierarchy.folder(parts)) }
+        for folder in (try? folders(of: group)) ?? [] { kill(in: folder) }
     }
 
     private static func kill(in folder: String) {
@@ -69,7 +84,7 @@ package enum CgroupFolders {
             // Zero stands for a process that is not in this PID namespace.
             if let process = pid_t(line), process > 1 { Glibc.kill(process, SIGKILL) }
         }
-        for name in names where !name.contains(".") { kill(in: "\(folder)/\(name)") }
+        for name in names where isGroup(name) { kill(in: "\(folder)/\(name)") }
     }
 
     /// Processes and threads in a group and in those below it; zero when nobody counts them.
@@ -95,10 +110,7 @@ package enum CgroupFolders {
 
     /// A file of a group, from each hierarchy that has it.
     private static func texts(of file: String, in group: String) -> [String] {
-        guard let parts = try? parts(of: group) else { return [] }
-        return ((try? hierarchies()) ?? []).compactMap {
-            try? SystemFile.text(of: "\($0.folder(parts))/\(file)")
-        }
+        ((try? folders(of: group)) ?? []).compactMap { try? SystemFile.text(of: "\($0)/\(file)") }
     }
 
     private static func parts(of group: String) throws -> [String] {
@@ -154,11 +166,9 @@ package enum CgroupFolders {
                 to: "\(above)/cgroup.subtree_control")
             above += "/\(part)"
         }
-        // Shares from 2 to 262,144 become weights from 1 to 10,000.
-        let weight = 1 + (max(2, settings.cpuShares) - 2) * 9_999 / 262_142
         let quota = settings.cpuQuota.map { "\($0)" } ?? "max"
         var values = [
-            ("cpu", "cpu.weight", "\(weight)"),
+            ("cpu", "cpu.weight", "\(settings.cpuWeight)"),
             ("cpu", "cpu.max", "\(quota) \(settings.cpuPeriod)"),
             ("memory", "memory.max", settings.memoryLimitBytes.map { "\($0)" } ?? "max"),
             ("pids", "pids.max", settings.processesMax.map { "\($0)" } ?? "max"),

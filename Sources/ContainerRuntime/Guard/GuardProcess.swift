@@ -8,6 +8,9 @@ package struct GuardProcess: Sendable {
     private let file: GuardFile
     private let end: @Sendable (_ cgroup: String) -> Void
 
+    /// In process lists, so that `pkill podmesh` with its exact name spares it.
+    package static let name: String = "podmesh-guard"
+
     /// How soon a change of the file is noticed, and how often what is over is ended again: the
     /// runtime may still be starting something in it.
     private static let period = Span.milliseconds(50)

@@ -49,43 +49,10 @@ package struct PodGuard {
         }
     }
 
-    /// With none of this process' files: the data folder's lock and the ports must be free when the
-    /// daemon has ended.
     private func start() throws(ShellError) {
-        var files = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&files)
-        defer { posix_spawn_file_actions_destroy(&files) }
-        for descriptor in 0...2 as ClosedRange<Int32> {
-            posix_spawn_file_actions_addopen(&files, descriptor, "/dev/null", O_RDWR, 0)
-        }
-        for descriptor in try Folder.list("/proc/self/fd").compactMap(Int32.init)
-        where descriptor > 2 {
-            posix_spawn_file_actions_addclose(&files, descriptor)
-        }
-
-        // The daemon ignores SIGTERM, by which a machine that shuts down ends the guard.
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        var (all, none) = (sigset_t(), sigset_t())
-        sigfillset(&all)
-        sigemptyset(&none)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        let flags = POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK
-        posix_spawnattr_setflags(&attributes, Int16(flags))
-
-        var arguments: [UnsafeMutablePointer<CChar>?] = []
-        for word in ["podmesh", "guard", file.path] { arguments.append(strdup(word)) }
-        defer { for argument in arguments { free(argument) } }
-        arguments.append(nil)
-        let environment: [UnsafeMutablePointer<CChar>?] = [nil]
-        var process: pid_t = 0
-        let code = posix_spawn(
-            &process, "/proc/self/exe", &files, &attributes, arguments, environment)
-        guard code == 0 else { throw .system("start the fencing guard", code) }
+        let process: pid_t = try DetachedProcess.start(
+            "/proc/self/exe", [GuardProcess.name, "guard", file.path], environment: [])
         logger.debug("started the fencing guard", metadata: ["pid": "\(process)"])
-        let child = process
-        Thread.detachNewThread { waitpid(child, nil, 0) }
+        Thread.detachNewThread { waitpid(process, nil, 0) }
     }
 }

@@ -10,7 +10,7 @@ extension RuntimeClient {
     ) async throws {
         // The Pod's group makes room first; it shrinks last, when what is in it has.
         if let group = resources.ofPod {
-            try? await onBlockingThread { try CgroupFolders.make(group) }
+            try? await onBlockingThread { try self.makeCgroup(group) }
         }
         var request = WireMessage()
         request.append(1, id)
@@ -19,7 +19,7 @@ extension RuntimeClient {
         _ = try await connection.call(
             "runtime.v1.RuntimeService", "UpdateContainerResources", request, options)
         if let group = resources.ofPod {
-            try await onBlockingThread { try CgroupFolders.make(group) }
+            try await onBlockingThread { try self.makeCgroup(group) }
         }
     }
 

@@ -14,7 +14,7 @@ extension RuntimeClient {
             .with {
                 $0.podSandboxID = sandboxID
                 $0.config = Runtime_V1_ContainerConfig(container)
-                $0.sandboxConfig = Runtime_V1_PodSandboxConfig(sandbox)
+                $0.sandboxConfig = self.request(for: sandbox)
             }, options: options)
         let id = created.containerID
         if !sandbox.logDirectory.isEmpty {

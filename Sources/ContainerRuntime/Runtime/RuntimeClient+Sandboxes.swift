@@ -13,11 +13,11 @@ extension RuntimeClient {
             if !sandbox.logDirectory.isEmpty {
                 try PodFiles.makeDirectories(sandbox.logDirectory, mode: 0o755)
             }
-            if let cgroup = sandbox.cgroup { try CgroupFolders.make(cgroup) }
+            if let cgroup = sandbox.cgroup { try self.makeCgroup(cgroup) }
         }
         let created = try await runtime.runPodSandbox(
             .with {
-                $0.config = Runtime_V1_PodSandboxConfig(sandbox)
+                $0.config = request(for: sandbox)
                 $0.runtimeHandler = sandbox.runtimeHandler
             }, options: options)
         let state = try await sandboxState(created.podSandboxID, options)
@@ -32,9 +32,25 @@ extension RuntimeClient {
     }
 
     func stopSandbox(_ id: String, _ options: CallOptions) async throws {
-        try await ignoringNotFound {
-            _ = try await runtime.stopPodSandbox(.with { $0.podSandboxID = id }, options: options)
+        do {
+            try await ignoringNotFound {
+                _ = try await runtime.stopPodSandbox(
+                    .with { $0.podSandboxID = id }, options: options)
+            }
+        } catch let error as RPCError where error.message.contains("cached result") {
+            guard try await onBlockingThread({ Self.removeCachedResults(of: id) }) else {
+                throw error
+            }
+            try await stopSandbox(id, options)
         }
+    }
+
+    /// A power cut may truncate the CNI library's record of a sandbox, which then can never be
+    /// stopped. The plugins manage without one. Returns whether there was any.
+    private static func removeCachedResults(of id: String) -> Bool {
+        let directory: String = "/var/lib/cni/results"
+        let names: [String] = ((try? Folder.list(directory)) ?? []).filter { $0.contains(id) }
+        return names.count { (try? Folder.remove("\(directory)/\($0)")) != nil } > 0
     }
 
     func removeSandbox(_ id: String, _ options: CallOptions) async throws {

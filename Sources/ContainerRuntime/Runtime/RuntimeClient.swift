@@ -19,6 +19,8 @@ package final class RuntimeClient: Sendable {
     let images: Runtime_V1_ImageService.Client<Transport>
     let events: Containerd_Services_Events_V1_Events.Client<Transport>
     let known = NIOLockedValueBox(KnownStates())
+    /// Whether the runtime uses the systemd cgroup driver; see ``readSettings()``.
+    let usesSystemd: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
     /// The path of the runtime's socket.
     let endpoint: String
     let connection: GRPCClient<Transport>
@@ -188,7 +190,7 @@ package final class RuntimeClient: Sendable {
         case .removePodDirectory(let path, let logDirectory, let cgroups):
             try await removePodDirectory(path, logDirectory: logDirectory, cgroups: cgroups)
         case .configureCgroups(let groups):
-            try await onBlockingThread { try groups.forEach(CgroupFolders.make) }
+            try await onBlockingThread { try groups.forEach(self.makeCgroup) }
         case .rotateLogs(let logs, let bytesMax, let filesMax):
             try await rotate(logs, bytesMax: bytesMax, filesMax: filesMax, options)
         case .readVolumeFile(let volume, let path, let limit):
@@ -212,7 +214,7 @@ package final class RuntimeClient: Sendable {
     ) async throws {
         try await onThreadOfItsOwn { [self] in
             ImageMounts(endpoint: endpoint).removeAll(of: path)
-            for cgroup in cgroups where try CgroupFolders.removeIfEmpty(cgroup) {
+            for cgroup in cgroups where try removeCgroup(cgroup) {
                 watchGroup(cgroup, isGone: true)
             }
             try PodFiles.removePodDirectory(path, logDirectory: logDirectory)

@@ -12,6 +12,8 @@ package struct NodeRecord: Sendable, Equatable {
     package let podsMax: Int64
     /// The status of the condition Ready; nil before the kubelet has posted any.
     package let ready: String?
+    /// It is not ready, but its Pods are better off where they are.
+    let hasHostProblem: Bool
     /// The taints that its conditions of pressure, and of a missing network, ask for.
     package let pressureTaints: [String]
     /// The sizes of the images that it has, by each of their names.
@@ -33,6 +35,7 @@ package struct NodeRecord: Sendable, Equatable {
         allocatable = ResourceVector(quantities)
         podsMax = quantities["pods"]?.value ?? Self.podsMaxDefault
         ready = node.condition("Ready")?.status
+        hasHostProblem = node.condition("Ready")?.reason == Node.hostProblemReason
         pressureTaints = WellKnownTaint.ofConditions.filter {
             node.condition($0.condition)?.isTrue ?? false
         }.map(\.key)
@@ -71,7 +74,7 @@ extension ClusterState {
             let key = isUnreachable ? WellKnownTaint.unreachable : WellKnownTaint.notReady
             taints = [Taint(key: key, effect: "NoSchedule")]
             // A Node that a client made may never have a condition, and it keeps its Pods.
-            if isUnreachable || node.ready != nil {
+            if isUnreachable || (node.ready != nil && !node.hasHostProblem) {
                 taints.append(Taint(key: key, effect: "NoExecute"))
             }
         } else if isMachineAway(node.name) {

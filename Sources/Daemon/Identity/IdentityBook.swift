@@ -84,7 +84,11 @@ package struct IdentityBook: Sendable {
             decision.preconditions.append(token)
             return decision
         case .renew(let certified): return try renew(certified, view)
+        case .remove(view.local, _):
+            throw StatusError(
+                .forbidden, "a node cannot remove itself; run the command on another node")
         case .remove(let name, let evenIfAlive): return try remove(name, evenIfAlive, view)
+        case .leave: return try remove(view.local, true, view)
         case .rotate(let authority, let keepOld): return try rotate(authority, keepOld, view)
         case .hurry: return try hurry()
         case .acknowledge(let generation): return acknowledge(generation, view)
@@ -169,11 +173,6 @@ package struct IdentityBook: Sendable {
     private func remove(
         _ name: MachineName, _ evenIfAlive: Bool, _ view: IdentityView
     ) throws(StatusError) -> Decision {
-        guard name != view.local else {
-            throw StatusError(
-                .forbidden,
-                "a node cannot remove itself; run the command on another node")
-        }
         guard records[name] != nil || view.known.contains(name) else {
             throw StatusError(
                 .notFound,

@@ -13,6 +13,8 @@ package enum IdentityRequest: Sendable, Equatable {
     case renew(MachineRecord.Certified)
     /// Bar a machine; one that is alive only if `evenIfAlive`.
     case remove(MachineName, evenIfAlive: Bool)
+    /// Bar this machine itself, which is about to be reset.
+    case leave
     /// Change to this new authority. The old one stays trusted for `keepOld` after every machine
     /// was to be certified by the new one.
     case rotate(Keyring.Authority, keepOld: Span)

@@ -8,6 +8,7 @@ struct NodeReporter: Sendable {
     private let configuration: KubeletConfiguration
     var machine: MachineFacts? { didSet { isStale = true } }
     var isRuntimeReady = false { didSet { isStale = true } }
+    var hostProblem: String? { didSet { isStale = true } }
     var runtimeMessage = "container runtime status check may not have completed yet" {
         didSet { isStale = true }
     }
@@ -63,7 +64,7 @@ struct NodeReporter: Sendable {
 
     var isReady: Bool {
         !isShuttingDown && isRuntimeReady && runtimeMessage.isEmpty && podCIDR != nil
-            && podCIDR == configuredCIDR && relistMessage == nil
+            && podCIDR == configuredCIDR && relistMessage == nil && hostProblem == nil
     }
 
     mutating func onNodeChanged(_ json: JSON?) {
@@ -306,6 +307,7 @@ struct NodeReporter: Sendable {
         if isShuttingDown { return "node is shutting down" }
         if !isRuntimeReady || !runtimeMessage.isEmpty { return runtimeMessage }
         if let relistMessage { return relistMessage }
+        if let hostProblem { return hostProblem }
         return "container runtime network not ready: NetworkReady=false "
             + "reason:NetworkPluginNotReady message:Network plugin returns error: "
             + "cni plugin not initialized"
@@ -321,9 +323,10 @@ struct NodeReporter: Sendable {
                 condition(
                     pressure.rawValue, isPressed, words.reason, words.message, node, wall))
         }
+        let reason: String = message == hostProblem ? Node.hostProblemReason : "KubeletNotReady"
         return result + [
             condition(
-                "Ready", message == nil, message == nil ? "KubeletReady" : "KubeletNotReady",
+                "Ready", message == nil, message == nil ? "KubeletReady" : reason,
                 message ?? "kubelet is posting ready status", node, wall),
         ]
     }

@@ -319,7 +319,7 @@ package struct DNSZone: Sendable {
     // MARK: Index
 
     private mutating func addPod(_ value: AssignmentValue, _ name: Name) {
-        guard let pod = value.pod else { return }
+        guard let pod = value.pod, !pod.addresses.isEmpty else { return }
         pods[name] = value
         for address in pod.addresses { podByAddress[address] = name }
         for service in pod.services {

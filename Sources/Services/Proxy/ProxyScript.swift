@@ -23,8 +23,8 @@ struct ProxyScript {
         var lines = ["table ip podmesh", "flush table ip podmesh", "table ip podmesh {"]
         if ports.contains(where: { $0.affinitySeconds != nil }) {
             lines += [
-                "  map affinity {",
-                "    type ipv4_addr . ipv4_addr . inet_proto . inet_service : mark",
+                "  map clients {",
+                "    type ipv4_addr . ipv4_addr . inet_proto . mark : mark",
                 "    flags dynamic, timeout",
                 "  }",
             ]
@@ -132,10 +132,11 @@ struct ProxyScript {
     private static func remember(
         _ port: ProxiedPort, _ targets: [ProxiedPort.Target], _ name: String, seconds: Int32
     ) -> [String] {
-        // Nothing is left of the packet's own destination: `nft` takes no constants here.
+        // Nothing is left of the packet's own destination: `nft` takes no constants here. The
+        // port poses as a mark, since nft 1.1 forgets the type of a port that is computed.
         let client =
             "ip saddr . (ip daddr and 0.0.0.0 xor \(port.clusterIP)) . meta l4proto . "
-            + "(th dport and 0 xor \(port.number))"
+            + "(meta mark and 0 xor \(port.number))"
         var lines: [String] = []
         var marks: Set<UInt32> = []
         var known: [String] = []
@@ -146,7 +147,7 @@ struct ProxyScript {
                 "\(name)-\(index)",
                 [
                     "ct mark set 0",
-                    "update @affinity { \(client) timeout \(seconds)s : \(mark) }",
+                    "update @clients { \(client) timeout \(seconds)s : \(mark) }",
                     "meta l4proto \(port.protocol) dnat to \(target.address):\(target.port)",
                 ])
         }
@@ -154,7 +155,7 @@ struct ProxyScript {
         return lines + chain(
             name,
             [
-                "ct mark set \(client) map @affinity",
+                "ct mark set \(client) map @clients",
                 "ct mark vmap { \(known.joined(separator: ", ")) }",
                 "numgen random mod \(targets.count) vmap { \(choices.joined(separator: ", ")) }",
             ])
@@ -231,7 +232,9 @@ struct ProxyScript {
                 "ip saddr . ip daddr { \(hairpins.joined(separator: ", ")) } \(masquerade)")
         }
         return rules + [
-            "meta mark and \(Self.masqueradeMark) == \(Self.masqueradeMark) \(masquerade)",
+            // The mark is cleared, or the VXLAN packet around this one would be masqueraded too.
+            "meta mark and \(Self.masqueradeMark) == \(Self.masqueradeMark) "
+                + "meta mark set meta mark xor \(Self.masqueradeMark) \(masquerade)",
             "ip saddr \(configuration.clusterCIDR) ip daddr != \(configuration.clusterCIDR) "
                 + "fib daddr type != local \(masquerade)",
         ]

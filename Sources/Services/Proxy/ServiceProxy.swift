@@ -37,11 +37,11 @@ package struct ServiceProxy: Sendable, Equatable {
             services[entry.key] = entry.service
             return old != entry.service
         case .pod:
-            let isSelected = entry.pod?.services.isEmpty == false
+            let isSelected = entry.pod.map { !$0.services.isEmpty && !$0.addresses.isEmpty } == true
             let old = pods[entry.key]
             let new = isSelected ? entry.value : nil
-            pods[entry.key] = new
             guard old != new else { return false }
+            pods[entry.key] = new
             let namespace = entry.key.namespace
             return mayServe(old?.pod, namespace) || mayServe(new?.pod, namespace)
         }

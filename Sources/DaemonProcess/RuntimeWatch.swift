@@ -1,0 +1,107 @@
+import ContainerRuntime
+import Daemon
+import HostNetwork
+import HostSystem
+import Kubelet
+import Logging
+import NodeConfiguration
+
+/// Tells the kubelet what the machine is, whether it can run Pods, and which containers exit.
+struct RuntimeWatch: Sendable {
+    let configuration: MachineConfiguration
+    let shell: DaemonShell
+
+    /// How often the runtime is asked whether it is ready.
+    private static let readinessPeriod: Duration = .seconds(5)
+    private static let readinessRetry: Duration = .milliseconds(50)
+    /// How often the machine is examined again: its runtime or its resolver may have changed.
+    private static let factsPeriod: Duration = .seconds(60)
+
+    /// What the kubelet has been told.
+    private struct Reported {
+        var facts: MachineFacts?
+        var readiness: String?
+        var problem: String?
+    }
+
+    func watchReadiness() async {
+        var reported: Reported = Reported()
+        var problems: [HostProblem] = []
+        var nextExamination: ContinuousClock.Instant = .now
+        var hasImported: Bool = false
+        while !Task.isCancelled {
+            var (isReady, message): (Bool, String) = await shell.runtime.readiness()
+            if isReady, nextExamination <= .now {
+                if let found = await examine(&reported) {
+                    problems = found
+                    nextExamination = .now + (found.isEmpty ? Self.factsPeriod : .seconds(10))
+                } else if reported.facts == nil {
+                    (isReady, message) = (false, "container runtime is down: no version reported")
+                }
+            }
+            // A runtime that comes back may have another cgroup driver.
+            if !isReady { nextExamination = .now }
+            report(problems + shell.network.problems, &reported)
+            if isReady, !hasImported {
+                await importImages(&reported)
+                hasImported = true
+            }
+            report(isReady: isReady, message, &reported)
+            try? await Task.sleep(for: message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
+        }
+    }
+
+    func watchExits() async {
+        while !Task.isCancelled {
+            try? await shell.runtime.watchNotices { notice in
+                shell.deliver(.kubelet(.containerExited(id: notice.id)))
+            }
+            try? await Task.sleep(for: Self.readinessRetry)
+        }
+    }
+
+    /// Reports the machine's facts and returns its problems; nil while the runtime is silent.
+    private func examine(_ reported: inout Reported) async -> [HostProblem]? {
+        let runtime: RuntimeClient = shell.runtime
+        guard let version = await runtime.version(), let features = await runtime.features(),
+            let settings = await runtime.readSettings()
+        else { return nil }
+        var facts: MachineFacts = .ofThisMachine(
+            disk: configuration.dataDirectory, runtime: version)
+        facts.runtime = features
+        // Some file systems report another size each time.
+        facts.ephemeralStorageBytes =
+            reported.facts?.ephemeralStorageBytes ?? facts.ephemeralStorageBytes
+        if facts != reported.facts { shell.deliver(.kubelet(.machine(facts))) }
+        reported.facts = facts
+        return try? await onBlockingThread {
+            CgroupControllers.problems + settings.problems(containerd: version)
+        }
+    }
+
+    /// New Pods wait meanwhile, instead of failing to pull.
+    private func importImages(_ reported: inout Reported) async {
+        let bundled: [String] = configuration.hasOwnContainerd ? [Installation.imageDirectory] : []
+        let archives: ImageArchives = ImageArchives(
+            directories: bundled + [configuration.imageDirectory])
+        guard !archives.pending.isEmpty else { return }
+        report(isReady: true, "importing image archives", &reported)
+        try? await onBlockingThread { archives.importPending(with: shell.runtime, shell.logger) }
+    }
+
+    private func report(isReady: Bool, _ message: String, _ reported: inout Reported) {
+        let text: String = message.isEmpty ? "ready" : "not ready: \(message)"
+        guard text != reported.readiness else { return }
+        reported.readiness = text
+        shell.deliver(.kubelet(.runtimeReady(isReady, message: message)))
+        shell.logger.info("container runtime \(text)")
+    }
+
+    private func report(_ problems: [HostProblem], _ reported: inout Reported) {
+        let text: String? = problems.first?.description
+        guard text != reported.problem else { return }
+        reported.problem = text
+        shell.deliver(.kubelet(.hostProblem(text)))
+        if let text { shell.logger.error("node is not ready: \(text)") }
+    }
+}

@@ -1,0 +1,10 @@
+/// Where the package has put its files, found from the running binary.
+package enum Installation {
+    package static var binary: String { FileTree.target(of: "/proc/self/exe") ?? "podmesh" }
+
+    /// Holds the sandbox image as `pause.tar`.
+    package static var imageDirectory: String {
+        "/" + binary.split(separator: "/").dropLast(2).joined(separator: "/")
+            + "/share/podmesh/images"
+    }
+}
