@@ -122,12 +122,13 @@ var targets: [Target] = [
         "DaemonProcess",
         uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork", "PeerTransport", "YAML"]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
+    library("NodeSetup", uses: ["ClusterAdmin"], with: [unoptimized]),
 
     library("Bench", uses: ["ClusterAdmin", "Simulator"]),
     library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
     .executableTarget(
         name: "podmesh",
-        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData"].map(dependency),
+        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "NodeSetup"].map(dependency),
         swiftSettings: settings, linkerSettings: selfContained + stripped),
     .executableTarget(
         name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),
@@ -147,7 +148,7 @@ var targets: [Target] = [
     tests("Services", uses: ["Services"]),
     tests("Daemon", uses: ["Daemon"]),
     tests("Simulator", uses: ["Simulator"]),
-    tests("Shell", uses: ["ClusterAdmin", "NIOEmbedded"]),
+    tests("Shell", uses: ["NodeSetup", "NIOEmbedded"]),
     tests("Bench", uses: ["Bench"]),
     tests("Fuzz", uses: ["Fuzz"]),
     tests("FieldName", uses: ["APIResources"]),

@@ -55,7 +55,8 @@ dns:
     upstream: []
 
 containerRuntime:
-    # Path of the CRI socket.
+    # Path of the CRI socket. With /run/podmesh/containerd/containerd.sock, "podmesh up" runs a
+    # containerd instance of podmesh's own.
     endpoint: /run/containerd/containerd.sock
 
 network:

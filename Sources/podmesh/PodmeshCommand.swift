@@ -9,12 +9,12 @@ struct PodmeshCommand: AsyncParsableCommand {
         commandName: "podmesh",
         abstract: "Runs Pods on a cluster of equal nodes and serves the Kubernetes API.",
         discussion: """
-            The first node:   podmesh init --config FILE && podmesh run --config FILE
-            Every other node: podmesh join --config FILE --server ADDRESS --token TOKEN
-                              podmesh run --config FILE
+            The first node:   podmesh up
+            Every other node: podmesh up --join TOKEN
             """,
         version: Version.text,
         subcommands: [
+            UpCommand.self, DoctorCommand.self, ResetCommand.self, ContainerdCommand.self,
             InitCommand.self, JoinCommand.self, RunCommand.self, ForgetCommand.self,
             MembersCommand.self, StatusCommand.self, KeyringCommand.self, SnapshotCommand.self,
             TokenCommand.self, KubeconfigCommand.self, SimulateCommand.self, BenchCommand.self,

@@ -14,7 +14,7 @@ import Testing
     private static let shells = [
         "HostSystem", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk", "ContainerRuntime",
         "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork", "ClusterSetup",
-        "DaemonProcess", "ClusterAdmin",
+        "DaemonProcess", "ClusterAdmin", "NodeSetup",
     ]
 
     private static let libraries = [

@@ -1,0 +1,111 @@
+import JSON
+package import NodeConfiguration
+
+/// The files of a node's own containerd instance, in the format that versions 1.6 to 2.x all read.
+package struct ContainerdConfiguration: Sendable {
+    package let node: MachineConfiguration
+    package let registries: Registries
+    package let pluginDirectory: String
+    /// The programs of the OCI runtimes by their handlers; the first is the default.
+    package let runtimes: [(handler: String, program: String)]
+    /// Without the package's sandbox image, containerd pulls its own.
+    package let hasBundledSandbox: Bool
+
+    /// In memory, so that credentials reach no disk a second time.
+    package static let directory: String = "/run/podmesh/containerd"
+    static let path: String = "\(directory)/config.toml"
+
+    package init(
+        node: MachineConfiguration, registries: Registries, pluginDirectory: String,
+        runtimes: [(handler: String, program: String)], hasBundledSandbox: Bool
+    ) {
+        self.node = node
+        self.registries = registries
+        self.pluginDirectory = pluginDirectory
+        self.runtimes = runtimes
+        self.hasBundledSandbox = hasBundledSandbox
+    }
+
+    /// Holds images and container file systems.
+    static func root(of node: MachineConfiguration) -> String { "\(node.dataDirectory)/containerd" }
+
+    /// Contents by their paths below ``directory``.
+    package var files: [String: String] {
+        var files: [String: String] = ["config.toml": main]
+        for host in Set(registries.mirrors.keys).union(registries.access.keys) {
+            files["certs.d/\(host == "*" ? "_default" : host)/hosts.toml"] = hosts(of: host)
+        }
+        return files
+    }
+
+    private var main: String {
+        let cri: String = #"plugins."io.containerd.grpc.v1.cri""#
+        // The NRI socket and the opt directory would be shared with the system's instance.
+        var text: String = """
+            version = 2
+            root = \(quoted(Self.root(of: node)))
+            state = "\(Self.directory)/state"
+            disabled_plugins = ["io.containerd.nri.v1.nri", "io.containerd.internal.v1.opt"]
+            [grpc]
+            address = "\(MachineConfiguration.ownContainerdSocket)"
+            [\(cri)]
+            restrict_oom_score_adj = true
+            \(hasBundledSandbox ? #"sandbox_image = "podmesh.local/pause:1""# : "")
+            [\(cri).cni]
+            bin_dir = \(quoted(pluginDirectory))
+            conf_dir = \(quoted(node.network.cniConfigurationDirectory))
+            [\(cri).registry]
+            config_path = "\(Self.directory)/certs.d"
+            [\(cri).containerd]
+            default_runtime_name = \(quoted(runtimes.first?.handler ?? "runc"))
+
+            """
+        for (handler, program) in runtimes {
+            text += """
+                [\(cri).containerd.runtimes.\(handler)]
+                runtime_type = "io.containerd.runc.v2"
+                [\(cri).containerd.runtimes.\(handler).options]
+                BinaryName = \(quoted(program))
+
+                """
+        }
+        for (host, access) in registries.access.sorted(by: { $0.key < $1.key })
+        where !access.username.isEmpty {
+            // containerd looks credentials up by the host that it connects to.
+            text += """
+                [\(cri).registry.configs.\(quoted(Self.server(of: host))).auth]
+                username = \(quoted(access.username))
+                password = \(quoted(access.password))
+
+                """
+        }
+        return text
+    }
+
+    private func hosts(of registry: String) -> String {
+        var text: String = ""
+        if registry != "*" {
+            text =
+                "server = \(quoted("https://" + Self.server(of: registry)))\n" + tls(of: registry)
+        }
+        for url in registries.mirrors[registry] ?? [] {
+            text += "[host.\(quoted(url))]\ncapabilities = [\"pull\", \"resolve\"]\n"
+            text += tls(of: Registries.host(ofURL: url) ?? "")
+        }
+        // Version 1.6 rejects a file without this table.
+        return registries.mirrors[registry]?.isEmpty == false ? text : text + "[host]\n"
+    }
+
+    private func tls(of host: String) -> String {
+        guard let access = registries.access[host] else { return "" }
+        return (access.caFile.isEmpty ? "" : "ca = \(quoted(access.caFile))\n")
+            + (access.skipsVerification ? "skip_verify = true\n" : "")
+    }
+
+    private static func server(of host: String) -> String {
+        host == "docker.io" ? "registry-1.docker.io" : host
+    }
+
+    /// A JSON string is a TOML string.
+    private func quoted(_ text: String) -> String { JSON.string(text).text }
+}

@@ -1,0 +1,186 @@
+import ContainerRuntime
+import Glibc
+import HostNetwork
+import HostSystem
+package import NodeConfiguration
+
+/// Checks whether a machine can be a node. It changes nothing.
+package struct Doctor: Sendable {
+    let configuration: MachineConfiguration
+    /// `ADDRESS:PORT` of the API through which the machine is about to join.
+    let server: String?
+
+    package init(_ configuration: MachineConfiguration, joining server: String? = nil) {
+        self.configuration = configuration
+        self.server = server
+    }
+
+    /// With the configuration that `podmesh up` would write.
+    package init() throws {
+        self.init(try MachineConfiguration(yaml: NodeDefaults().text(), file: "the defaults"))
+    }
+
+    /// - Parameter includingNode: also whether the Node is Ready, if the daemon runs.
+    package func examine(includingNode: Bool = false) async -> DoctorReport {
+        // Nil while the daemon does not run.
+        let members: [ClusterMember]? = try? await ClusterMember.others(seenBy: configuration)
+        let peers: (reach: [HostProblem], clock: [HostProblem]) = await examinePeers(members ?? [])
+        var report: DoctorReport = DoctorReport(checks: [
+            ("programs", programs), ("service", service), ("cgroups", CgroupControllers.problems),
+            ("kernel", kernel),
+            ("containerd", configuration.hasOwnContainerd ? ownRuntime : await systemRuntime()),
+            ("network", network), ("nftables", nftables),
+            ("firewall", firewall(hasPeers: server != nil || members?.isEmpty == false)),
+            ("ports", members == nil ? ports : []), ("clock", clock + peers.clock),
+            ("peers", peers.reach),
+        ])
+        if includingNode, members != nil {
+            let reason: String? = await NodeReadiness.obstacle(of: configuration)
+            let problem: HostProblem? = reason.map {
+                HostProblem("not Ready: \($0)", fix: NodeServices.logHint)
+            }
+            report.checks.append(("node", problem.map { [$0] } ?? []))
+        }
+        return report
+    }
+
+    private var programs: [HostProblem] {
+        let packages: [(program: String, package: String, isNeeded: Bool)] = [
+            ("ip", "iproute2", true), ("nft", "nftables", true), ("iptables", "iptables", true),
+            ("sysctl", "procps", true), ("conntrack", "conntrack", false),
+            ("busybox", "busybox", false),
+        ]
+        return packages.filter { Programs.path(of: $0.program) == nil }.map {
+            HostProblem(
+                "\($0.program) is not installed", fix: "apt install \($0.package)",
+                isError: $0.isNeeded)
+        }
+    }
+
+    private var service: [HostProblem] {
+        guard Systemd.isRunning else {
+            let message: String =
+                "without systemd, nothing restarts the node after a crash or reboot"
+            return [HostProblem(message, fix: "run \"podmesh up\" at each boot", isError: false)]
+        }
+        let units: [String] =
+            ["podmesh"] + (configuration.hasOwnContainerd ? ["podmesh-containerd"] : [])
+        var problems: [HostProblem] =
+            units
+            .filter { (try? SystemCommand.run("systemctl", ["cat", $0])) == nil }
+            .map { HostProblem("\($0).service is missing", fix: "apt install ./podmesh_*.deb") }
+        let manual: [String] = ["/etc/systemd/system/podmesh.service", "/usr/local/bin/podmesh"]
+            .filter { access($0, F_OK) == 0 }
+        if !manual.isEmpty, access("/lib/systemd/system/podmesh.service", F_OK) == 0 {
+            problems.append(
+                HostProblem(
+                    "a manual installation hides the package",
+                    fix: "rm \(manual.joined(separator: " ")) && systemctl reenable podmesh "
+                        + "&& systemctl restart podmesh", isError: false))
+        }
+        return problems
+    }
+
+    private var kernel: [HostProblem] {
+        let fileSystems: String = (try? SystemFile.text(of: "/proc/filesystems")) ?? ""
+        let modules: [(name: String, isLoaded: Bool)] = [
+            ("br_netfilter", access("/proc/sys/net/bridge", F_OK) == 0),
+            ("overlay", fileSystems.contains("overlay")),
+        ]
+        return modules.filter {
+            !$0.isLoaded && (try? SystemCommand.run("modprobe", ["--dry-run", $0.name])) == nil
+        }.map {
+            HostProblem(
+                "the kernel lacks the module \($0.name)",
+                fix: "apt install kmod linux-modules-extra-$(uname -r), or reboot into a new kernel"
+            )
+        }
+    }
+
+    // MARK: The container runtime
+
+    private var ownRuntime: [HostProblem] {
+        let version: [Int] = Programs.version(of: "containerd")
+        var problems: [HostProblem] = Self.problems(ofContainerd: version)
+        if OwnContainerd.runtimes.isEmpty {
+            problems.append(
+                HostProblem(
+                    "no runc, and no crun that containerd supports", fix: "apt install runc"))
+        }
+        if RuntimeSettings.installedPluginDirectory == nil {
+            problems.append(
+                HostProblem(
+                    "CNI plugins are missing", fix: "apt install containernetworking-plugins"))
+        }
+        do throws(ConfigurationError) {
+            _ = try Registries(contentsOf: Registries.path)
+        } catch {
+            problems.append(HostProblem(error.description, fix: "editor \(Registries.path)"))
+        }
+        return problems
+    }
+
+    private func systemRuntime() async -> [HostProblem] {
+        let found: (RuntimeSettings, String)? = try? await RuntimeClient.connected(
+            to: configuration
+        ) {
+            guard let settings = await $0.readSettings(), let version = await $0.version()
+            else { return nil }
+            return (settings, version)
+        }
+        guard let (settings, version) = found else {
+            return [
+                HostProblem(
+                    "no CRI service at \(configuration.containerRuntime.endpoint); Docker's build "
+                        + "of containerd disables it",
+                    fix: "sed -i '/^disabled_plugins.*\"cri\"/d' /etc/containerd/config.toml && "
+                        + "systemctl restart containerd")
+            ]
+        }
+        var problems: [HostProblem] =
+            Self.problems(ofContainerd: Programs.version(in: version))
+            + settings.problems(containerd: version) + cni(read: settings.cniConfigurationDirectory)
+        if access(Registries.path, F_OK) == 0 {
+            problems.append(
+                HostProblem(
+                    "the system's containerd does not read \(Registries.path)",
+                    fix: "editor /etc/containerd/config.toml", isError: false))
+        }
+        return problems
+    }
+
+    /// The runtime uses the first file of its directory.
+    private func cni(read directory: String) -> [HostProblem] {
+        let written: String = configuration.network.cniConfigurationDirectory
+        guard directory.isEmpty || directory.split(separator: "/") == written.split(separator: "/")
+        else {
+            return [
+                HostProblem(
+                    "containerd reads CNI files from \(directory), not \(written)",
+                    fix: "set network.cniConfigurationDirectory to \(directory)")
+            ]
+        }
+        let own: String = CNIConfiguration.path(in: written)
+        return ((try? Folder.list(written)) ?? []).map { "\(written)/\($0)" }
+            .filter { path in
+                path < own && [".conf", ".conflist", ".json"].contains { path.hasSuffix($0) }
+            }
+            .map {
+                HostProblem("\($0) wins over podmesh's CNI file", fix: "mv \($0) \($0).disabled")
+            }
+    }
+
+    private static func problems(ofContainerd version: [Int]) -> [HostProblem] {
+        if version.lexicographicallyPrecedes([1, 6]) {
+            return [
+                HostProblem("containerd 1.6 or newer is missing", fix: "apt install containerd")
+            ]
+        }
+        guard version == [2, 2, 0] || version == [2, 2, 1] else { return [] }
+        return [
+            HostProblem(
+                "image volumes fail with containerd 2.2.0 and 2.2.1",
+                fix: "apt install --only-upgrade containerd containerd.io", isError: false)
+        ]
+    }
+}

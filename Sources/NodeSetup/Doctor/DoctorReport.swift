@@ -1,0 +1,37 @@
+package import HostSystem
+import JSON
+
+/// The outcome of each check of `podmesh doctor`.
+package struct DoctorReport: Sendable {
+    var checks: [(name: String, problems: [HostProblem])] = []
+
+    package var problems: [HostProblem] { checks.flatMap(\.problems) }
+    package var hasErrors: Bool { problems.contains(where: \.isError) }
+
+    package var text: String { lines(includingPassed: true) }
+    var problemsText: String { lines(includingPassed: false) }
+
+    /// A list with an object for each problem, or for a check that found none.
+    package var json: String {
+        let entries: [JSON] = checks.flatMap { name, problems -> [JSON] in
+            guard !problems.isEmpty else { return [["check": .string(name), "status": "ok"]] }
+            return problems.map {
+                [
+                    "check": .string(name), "status": $0.isError ? "error" : "warning",
+                    "message": .string($0.message), "fix": .string($0.fix),
+                ]
+            }
+        }
+        return String(decoding: JSON.indented(JSON.array(entries).bytes), as: UTF8.self)
+    }
+
+    private func lines(includingPassed: Bool) -> String {
+        checks.flatMap { name, problems -> [String] in
+            guard !problems.isEmpty else { return includingPassed ? ["ok       \(name)"] : [] }
+            return problems.map {
+                "\($0.isError ? "error  " : "warning")  \(name): \($0.message)\n"
+                    + "         fix: \($0.fix)"
+            }
+        }.joined(separator: "\n")
+    }
+}

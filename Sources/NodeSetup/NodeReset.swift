@@ -1,0 +1,117 @@
+import Base
+import ClusterSetup
+import ContainerRuntime
+import DaemonProcess
+import Disk
+import Foundation
+import HostNetwork
+import HostSystem
+import Kubelet
+package import NodeConfiguration
+import Objects
+import PKI
+
+/// `podmesh reset`: takes a node out of its cluster, and removes what it has set up. It can be
+/// repeated after a failure. The configuration, static Pod manifests and image archives stay.
+package struct NodeReset: Sendable {
+    private let configuration: MachineConfiguration
+    private let say: @Sendable (String) -> Void
+
+    package static let volumeDirectory: String = LocalProvisioner.root
+
+    package init(_ configuration: MachineConfiguration, say: @escaping @Sendable (String) -> Void) {
+        self.configuration = configuration
+        self.say = say
+    }
+
+    /// - Parameter isForced: goes on where the node cannot leave its cluster.
+    package func run(deletingVolumes: Bool, isForced: Bool) async throws {
+        try await leave(isForced: isForced)
+        let services: NodeServices = NodeServices(configuration: configuration)
+        try services.stopDaemon()
+        let stopped: Int = time(nil) + 1
+        if access(configuration.dataDirectory, F_OK) == 0 {
+            try FileTree.remove(try DataDirectory.forget(configuration.dataDirectory))
+        }
+        try Folder.remove(NodeUp.kubeconfigPath)
+        say("Removing Pods.")
+        try services.startRuntime()
+        try await removePods()
+        try services.stopRuntime()
+        try NetworkReset.run(configuration)
+        var leftovers: [String] = [
+            GuardFile(dataDirectory: configuration.dataDirectory).path, ImageArchives.record,
+            AdministrationClient(configuration: configuration).socket,
+            configuration.kubelet.podDirectory + ".images",
+        ]
+        if configuration.hasOwnContainerd {
+            leftovers += [
+                ContainerdConfiguration.root(of: configuration), ContainerdConfiguration.directory,
+            ]
+        }
+        for path in leftovers + (deletingVolumes ? [Self.volumeDirectory] : []) {
+            try FileTree.remove(path)
+        }
+        // What the daemon was starting when it stopped is unknown to containerd.
+        ForgottenShims(of: configuration.containerRuntime.endpoint).end()
+        StaleNamespaceFiles.remove(in: "/run/netns", createdUntil: stopped)
+        say(
+            "\(configuration.name) is reset."
+                + (deletingVolumes ? "" : " Volume data stays in \(Self.volumeDirectory)."))
+    }
+
+    private func leave(isForced: Bool) async throws(ShellError) {
+        guard IdentityDirectory(dataDirectory: configuration.dataDirectory).exists else { return }
+        let client: AdministrationClient = AdministrationClient(configuration: configuration)
+        do throws(ShellError) {
+            let members: [ClusterMember] = try await ClusterMember.others(seenBy: configuration)
+            guard !members.isEmpty else { return }
+            _ = try await client.post(ClusterRoutes.leavePath, [])
+            say("Left the cluster.")
+        } catch {
+            // The others may stop talking to a removed node before it learns that it is removed.
+            guard await !ClusterMember.isRemoved(configuration) else {
+                return say("Left the cluster.")
+            }
+            let removal: String = "\"podmesh members remove \(configuration.name)\" on another node"
+            guard !isForced else { return say("If the cluster goes on, run \(removal).") }
+            throw ShellError(
+                .other, "leave the cluster",
+                underlying: "\(error.underlying ?? "")\nTo reset this node anyway, add --force and "
+                    + "run \(removal).")
+        }
+    }
+
+    private func removePods() async throws {
+        try await RuntimeClient.connected(to: configuration) { runtime in
+            let deadline: Instant = .now + .seconds(30)
+            while await runtime.readSettings() == nil {
+                guard Instant.now < deadline else {
+                    throw ShellError(
+                        .unreachable, "connect to \(configuration.containerRuntime.endpoint)",
+                        underlying: "start containerd and try again")
+                }
+                try await Task.sleep(for: .milliseconds(200))
+            }
+            // A sandbox that was being created appears in the list a moment later.
+            repeat {
+                try await Task.sleep(for: .seconds(1))
+            } while try await runtime.removeAllSandboxes() > 0
+            try runtime.removeAllPodFiles(
+                podRoot: configuration.kubelet.podDirectory,
+                logRoot: configuration.kubelet.logDirectory)
+        }
+    }
+}
+
+extension RuntimeClient {
+    /// Keeps a connection to the node's runtime while `body` runs.
+    static func connected<Value: Sendable>(
+        to configuration: MachineConfiguration, _ body: (RuntimeClient) async throws -> Value
+    ) async throws -> Value {
+        let runtime: RuntimeClient = try .init(endpoint: configuration.containerRuntime.endpoint)
+        let connection: Task<Void, any Error> = Task { try await runtime.run() }
+        defer { connection.cancel() }
+        return try await body(runtime)
+    }
+}

@@ -1,0 +1,88 @@
+import Base
+import ContainerRuntime
+import Foundation
+import HostSystem
+import NodeConfiguration
+
+/// Starts and stops a node's processes: as systemd units, or in the background without systemd.
+struct NodeServices: Sendable {
+    let configuration: MachineConfiguration
+
+    private struct Service {
+        let unit: String
+        let subcommand: String
+        /// Matches its command line.
+        let pattern: String
+    }
+
+    private static let daemon: Service = Service(
+        unit: "podmesh", subcommand: "run", pattern: "^[^ ]*podmesh run( |$)")
+    private static let containerd: Service = Service(
+        unit: "podmesh-containerd", subcommand: "containerd",
+        pattern: "^(containerd --config \(ContainerdConfiguration.path)|[^ ]*podmesh containerd)$")
+
+    /// Does nothing where the node uses the system's containerd.
+    func startRuntime() throws(ShellError) {
+        if configuration.hasOwnContainerd { try start(Self.containerd) }
+    }
+
+    func startDaemon() throws(ShellError) { try start(Self.daemon) }
+
+    /// With its fencing guard.
+    func stopDaemon() throws(ShellError) {
+        try stop(Self.daemon)
+        try end(matching: "^(podmesh|\(GuardProcess.name)) guard ")
+    }
+
+    func stopRuntime() throws(ShellError) {
+        if configuration.hasOwnContainerd { try stop(Self.containerd) }
+    }
+
+    /// Where to look when the daemon does not come up.
+    static var logHint: String {
+        Systemd.isRunning ? "journalctl --unit 'podmesh*'" : "tail /var/log/podmesh*.log"
+    }
+
+    private func start(_ service: Service) throws(ShellError) {
+        if Systemd.isRunning {
+            try SystemCommand.run(
+                "systemctl", ["enable", "--now", service.unit], limit: .minutes(10))
+        } else if !isRunning(service.pattern) {
+            let variables: [String: String] = ProcessInfo.processInfo.environment
+            try DetachedProcess.start(
+                Installation.binary, ["podmesh", service.subcommand],
+                environment: variables.map { "\($0)=\($1)" },
+                log: "/var/log/\(service.unit).log")
+        }
+    }
+
+    private func stop(_ service: Service) throws(ShellError) {
+        if Systemd.isRunning, (try? SystemCommand.run("systemctl", ["cat", service.unit])) != nil {
+            try SystemCommand.run(
+                "systemctl", ["disable", "--now", service.unit], limit: .minutes(2))
+        }
+        try end(matching: service.pattern)
+    }
+
+    private func end(matching pattern: String) throws(ShellError) {
+        _ = try? SystemCommand.run("pkill", Self.selection(pattern))
+        let deadline: Instant = .now + .seconds(30)
+        while isRunning(pattern) {
+            guard Instant.now < deadline else {
+                throw ShellError(
+                    .other, "stop the processes that match \(pattern)",
+                    underlying: "they still run after 30 s; kill them and try again")
+            }
+            usleep(100_000)
+        }
+    }
+
+    private func isRunning(_ pattern: String) -> Bool {
+        (try? SystemCommand.run("pgrep", Self.selection(pattern))) != nil
+    }
+
+    /// Not those of nodes in containers on this machine.
+    private static func selection(_ pattern: String) -> [String] {
+        ["--ns", "\(getpid())", "--nslist", "pid", "--full", pattern]
+    }
+}

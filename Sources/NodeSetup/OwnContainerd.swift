@@ -1,0 +1,52 @@
+import ContainerRuntime
+import Foundation
+import HostSystem
+package import NodeConfiguration
+
+/// Runs the distribution's containerd binary with a configuration, socket and data of podmesh's
+/// own. So it does not matter how the system's instance is configured, or whether Docker uses it.
+package enum OwnContainerd {
+    /// Writes the configuration and replaces this process with containerd.
+    package static func run(for node: MachineConfiguration) throws -> Never {
+        let configuration: ContainerdConfiguration = ContainerdConfiguration(
+            node: node, registries: try Registries(contentsOf: Registries.path),
+            pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
+            runtimes: runtimes,
+            hasBundledSandbox: access("\(Installation.imageDirectory)/pause.tar", F_OK) == 0)
+        // Before containerd would create it with a wider mode.
+        try Folder.make(node.dataDirectory)
+        try FileTree.remove("\(ContainerdConfiguration.directory)/certs.d")
+        for (name, text) in configuration.files {
+            try writePrivately(text, to: "\(ContainerdConfiguration.directory)/\(name)")
+        }
+        let words: [String] = ["containerd", "--config", ContainerdConfiguration.path]
+        // The runtime of this process has blocked signals on this thread.
+        var none: sigset_t = sigset_t()
+        sigprocmask(SIG_SETMASK, &none, nil)
+        execvp("containerd", words.map { strdup($0) } + [nil])
+        throw ShellError.system("run containerd")
+    }
+
+    /// crun comes first, because it starts a Pod with less CPU.
+    static var runtimes: [(handler: String, program: String)] {
+        // crun rejects a hybrid cgroup layout that has controllers in version 2.
+        let hybrid: String? = try? SystemFile.text(of: "/sys/fs/cgroup/unified/cgroup.controllers")
+        let isHybrid: Bool = hybrid?.contains(where: \.isLetter) ?? false
+        return (isHybrid ? ["runc"] : ["crun", "runc"]).compactMap { name in
+            guard let program = Programs.path(of: name) else { return nil }
+            let isSupported: Bool =
+                name == "runc"
+                || RuntimeSettings.isSupported(
+                    crun: Programs.version(of: name),
+                    byContainerd: Programs.version(of: "containerd"))
+            return isSupported ? (name, program) : nil
+        }
+    }
+}
+
+/// Writes a file that only its owner can read, and creates the directories above it.
+func writePrivately(_ text: String, to path: String) throws {
+    try FileManager.default.createDirectory(
+        at: URL(filePath: path).deletingLastPathComponent(), withIntermediateDirectories: true)
+    try File(opening: path, O_WRONLY | O_CREAT | O_TRUNC).write(Array(text.utf8))
+}

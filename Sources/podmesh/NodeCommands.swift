@@ -1,0 +1,126 @@
+import ArgumentParser
+import ClusterAdmin
+import Foundation
+import HostSystem
+import NodeConfiguration
+import NodeSetup
+import PKI
+
+private func requireRoot() throws {
+    guard geteuid() == 0 else { throw CleanExit.failure("run this command as root") }
+}
+
+struct UpCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "up", abstract: "Make this machine a node of a new or an existing cluster.",
+        discussion: """
+            Checks the machine, writes \(NodeUp.configurationPath) if there is none, creates or \
+            joins the cluster, enables the services and waits until the node is Ready. It is safe \
+            to repeat, and prints a new join token each time.
+            """)
+
+    @Option(
+        name: .customLong("join"),
+        help: ArgumentHelp("Join the cluster that printed this token.", valueName: "token"))
+    var token: String?
+
+    @Option(help: "A node to join through, as ADDRESS[:PORT], if the token names none.")
+    var server: String?
+
+    @Option(help: "The node's name. (default: the host name)")
+    var name: String?
+
+    @Option(help: "The node's IPv4 address. (default: that of the default route)")
+    var address: String?
+
+    @Flag(help: "Use patient failure detection, for slow boards and Wi-Fi. Set it on all nodes.")
+    var patient: Bool = false
+
+    func run() async throws {
+        var token: JoinToken? = try self.token.map { try JoinToken(parsing: $0) }
+        if let server { token?.server = server }
+        guard token == nil ? server == nil : token?.server != nil else {
+            throw ValidationError(
+                token == nil
+                    ? "--server needs --join"
+                    : "this token names no node; add --server, or use the token that "
+                        + "\"podmesh up\" prints on a node of the cluster"
+            )
+        }
+        try requireRoot()
+        let defaults: NodeDefaults = NodeDefaults(name: name, address: address, isPatient: patient)
+        let command: String = try await NodeUp(defaults: defaults, token: token) {
+            remark("\($0)\n")
+        }
+        .run()
+        remark("To add a machine within 24 hours, run this on it:\n\n")
+        print("    \(command)")
+    }
+}
+
+struct DoctorCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "doctor", abstract: "Check this machine, and print how to fix each problem.",
+        discussion: "Changes nothing. Exits with 1 if there is an error, but not for warnings.")
+
+    @OptionGroup var machine: ConfigurationOption
+
+    @Option(name: .shortAndLong, help: "The output format.")
+    var output: OutputForm = .table
+
+    func run() async throws {
+        try requireRoot()
+        let isNew: Bool =
+            machine.path == NodeUp.configurationPath && access(machine.path, F_OK) != 0
+        let doctor: Doctor = try isNew ? Doctor() : Doctor(machine.read())
+        let report: DoctorReport = await doctor.examine(includingNode: true)
+        print(output == .json ? report.json : report.text)
+        if report.hasErrors { throw ExitCode.failure }
+    }
+}
+
+struct ResetCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "reset", abstract: "Take this node out of its cluster and clean the machine.",
+        discussion: """
+            Kills the node's Pods, and removes its identity, cluster state, mounts, interfaces and \
+            rules. The configuration stays. To stop Pods gracefully, drain the node first.
+            """)
+
+    @OptionGroup var machine: ConfigurationOption
+
+    @Flag(help: "Do not ask for confirmation.")
+    var yes: Bool = false
+
+    @Flag(help: "Also delete the data of local PersistentVolumes.")
+    var deleteVolumes: Bool = false
+
+    @Flag(help: "Go on if the node cannot leave its cluster.")
+    var force: Bool = false
+
+    func run() async throws {
+        try requireRoot()
+        let configuration: MachineConfiguration = try machine.read()
+        if !yes {
+            let volumes: String = deleteVolumes ? ", and deletes all volume data on it" : ""
+            remark(
+                "This removes \(configuration.name) from its cluster and kills its Pods\(volumes). "
+                    + "On the last node it deletes the cluster.\nContinue? [y/N] ")
+            guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+                throw CleanExit.failure("nothing was changed; --yes skips the question")
+            }
+        }
+        try await NodeReset(configuration) { remark("\($0)\n") }
+            .run(deletingVolumes: deleteVolumes, isForced: force)
+    }
+}
+
+/// Started by the unit `podmesh-containerd`.
+struct ContainerdCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "containerd", abstract: "Run this node's own containerd instance.")
+
+    @OptionGroup var machine: ConfigurationOption
+
+    func run() throws { try OwnContainerd.run(for: machine.read()) }
+}
