@@ -10,6 +10,8 @@ struct Cluster: Sendable {
     let names: [String]
     /// Whether its machines run containerd 2 in place of the computer's own.
     let hasNewerRuntime: Bool
+    /// Whether its machines start without a configuration and a cluster.
+    let isBare: Bool
 
     var state: String { "\(folder)/state" }
     var configurations: String { "\(folder)/configs" }
@@ -25,10 +27,14 @@ struct Cluster: Sendable {
     static let troubled = Cluster(of: 3, in: "troubled", networks: ["172.30.95"])
     /// A voter and a learner.
     static let pair = Cluster(of: 2, in: "pair", networks: ["172.30.96"])
+    /// Three machines on which the package is installed.
+    static let bare = Cluster(of: 3, in: "bare", networks: ["172.30.97"], isBare: true)
 
     private init(
-        of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false
+        of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false,
+        isBare: Bool = false
     ) {
+        self.isBare = isBare
         self.hasNewerRuntime = hasNewerRuntime
         root = Self.checkout
         self.folder = "\(root)/.build/\(folder)"
@@ -77,7 +83,7 @@ struct Cluster: Sendable {
     func up() async throws {
         try copyConfigurations()
         _ = try await script("down")
-        let result = try await script("up", "\(names.count)")
+        let result = try await script("up", "\(names.count)", isBare ? "--bare" : "")
         guard result.succeeded else { throw Failed("\(result)") }
     }
 

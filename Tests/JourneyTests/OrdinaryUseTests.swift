@@ -69,6 +69,20 @@ extension JourneyTests {
             }
         }
 
+        @Test func `a Pod whose CNI record a power cut has emptied can be deleted`() async throws {
+            let probe = try await cluster.deployProbes()[0]
+            let script = "truncate --size 0 --no-create /var/lib/cni/results/podmesh-*"
+            #expect(try await cluster.inside(probe.node, "sh", "-c", script).succeeded)
+            let deleted = try await cluster.kubectl("delete", "pod", probe.name)
+            #expect(deleted.succeeded, "\(deleted)")
+            try await eventually("its sandbox is gone") {
+                let listed = try await cluster.inside(
+                    probe.node, "ctr", "--namespace", "k8s.io", "containers", "list", "--quiet",
+                    #"labels."io.kubernetes.pod.name"==\#(probe.name)"#)
+                return listed.succeeded && listed.lines.isEmpty
+            }
+        }
+
         @Test func `describe, logs and exec answer as kubectl's users expect`() async throws {
             try await cluster.applyExample("subdomain")
             try await cluster.apply(

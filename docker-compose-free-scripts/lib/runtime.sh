@@ -1,28 +1,37 @@
-# containerd 2 with a crun of its time, for the tests of what Debian 12's runtime cannot do,
+# containerd 2 with a crun and an nft of its time, for the tests of what Debian 12's cannot do,
 # and a registry. They come from Debian 14, and are unpacked into a folder, so that no service of
 # theirs begins to run on the computer. Sourced after common.sh.
 
 # make_newer_runtime: fills the folder that PODMESH_RUNTIME can name.
 make_newer_runtime() {
     runtime=$root/.build/newer-runtime
-    [ -d "$runtime" ] && return 0
+    [ -e "$runtime/usr/sbin/nft" ] && return 0
     say "fetching containerd 2"
-    new=$runtime.new
+    unpack_debian forky "$runtime.new" containerd crun libc6 libblake3-0 libjson-c5 \
+        docker-registry nftables libnftables1 libnftnl11 libjansson4 libxtables12 libedit2
+    # They need a newer C library, which they find where mount_runtime shows the folder.
+    libraries=/run/podmesh/runtime/usr/lib/$(gcc -print-multiarch)
+    for program in bin/crun sbin/nft; do
+        loader=$(basename "$(patchelf --print-interpreter "$new/usr/$program")")
+        patchelf --set-interpreter "$libraries/$loader" --force-rpath --set-rpath "$libraries" \
+            "$new/usr/$program"
+    done
+    remove_tree "$runtime"
+    mv "$new" "$runtime"
+}
+
+# unpack_debian SUITE DIRECTORY PACKAGE…: without their dependencies.
+unpack_debian() {
+    new=$2
     remove_tree "$new"
     mkdir -p "$new/apt/lists/partial" "$new/apt/parts"
     echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]' \
-        'http://deb.debian.org/debian forky main' >"$new/apt/sources.list"
+        "http://deb.debian.org/debian $1 main" >"$new/apt/sources.list"
+    shift 2
     newer_apt update
-    (cd "$new/apt" &&
-        newer_apt download containerd crun libc6 libblake3-0 libjson-c5 docker-registry)
+    (cd "$new/apt" && newer_apt download "$@")
     for package in "$new"/apt/*.deb; do dpkg-deb --extract "$package" "$new"; done
     remove_tree "$new/apt"
-    # crun needs a newer C library, which it finds where mount_runtime shows the folder.
-    libraries=/run/podmesh/runtime/usr/lib/$(gcc -print-multiarch)
-    loader=$(basename "$(patchelf --print-interpreter "$new/usr/bin/crun")")
-    patchelf --set-interpreter "$libraries/$loader" --force-rpath --set-rpath "$libraries" \
-        "$new/usr/bin/crun"
-    mv "$new" "$runtime"
 }
 
 # newer_apt ARGUMENTS…: apt-get with lists of its own, so that the computer's stay as they are.
@@ -37,7 +46,7 @@ newer_apt() {
 mount_runtime() {
     mkdir /run/podmesh/runtime
     mount --bind "$1" /run/podmesh/runtime
-    for program in containerd containerd-shim-runc-v2 ctr crun; do
-        mount --bind "/run/podmesh/runtime/usr/bin/$program" "/usr/bin/$program"
+    for program in bin/containerd bin/containerd-shim-runc-v2 bin/ctr bin/crun sbin/nft; do
+        mount --bind "/run/podmesh/runtime/usr/$program" "/usr/$program"
     done
 }

@@ -11,6 +11,7 @@ spec:
   containers:
     - name: busybox
       image: busybox
+      imagePullPolicy: IfNotPresent
       command: [sleep, "3600"]
 ---
 apiVersion: v1

@@ -16,6 +16,7 @@ spec:
       containers:
         - name: httpd
           image: busybox
+          imagePullPolicy: IfNotPresent
           command: [sh, -c, "hostname >/tmp/index.html; exec httpd -f -p 8080 -h /tmp"]
           ports:
             - containerPort: 8080

@@ -1,0 +1,48 @@
+# shellcheck shell=sh disable=SC2154,SC2016 # Variables are set by test-vms, or on the VMs.
+# The part of test-vms about vm-3: limits, statistics and fencing with the systemd cgroup driver.
+
+has_usage() {
+    kubectl get --raw /api/v1/nodes/vm-3/proxy/metrics/resource |
+        grep '^pod_memory_working_set_bytes.*db-0.* [1-9]'
+}
+
+test_systemd_driver() {
+    kubectl create --filename - <<END
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db}
+spec:
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      terminationGracePeriodSeconds: 0
+      affinity:
+        nodeAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              preference:
+                matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [vm-3]}]
+      containers:
+        - {name: db, image: busybox, imagePullPolicy: IfNotPresent, command: [sleep, "77777"],
+           resources: {limits: {memory: 64Mi, cpu: 500m}}}
+END
+    await "the StatefulSet Pod runs on vm-3" on 3 pgrep --full "'^sleep 77777'"
+    on 3 systemctl daemon-reload
+    expect "the Pod's slice keeps its limit" on 3 \
+        'grep 67108864 /sys/fs/cgroup/kubepods.slice/kubepods-pod*.slice/memory.max'
+    await "statistics follow the systemd driver" has_usage
+
+    before=$(containers)
+    install_package 3
+    await "vm-3 is Ready after a reinstall" is_ready 3
+    expect "no container restarted" test "$before" = "$(containers)"
+    expect "the guard has its own name, and is not left over" on 3 \
+        'pgrep --exact podmesh-guard &&
+        ! journalctl --unit podmesh | grep -i "left-over\|remains running"'
+    on 3 'pkill -STOP --exact podmesh'
+    await "the guard fences the Pod of a frozen daemon" on 3 "! pgrep --full '^sleep 77777'"
+    on 3 'pkill -CONT --exact podmesh'
+    await "vm-3 is Ready again" is_ready 3
+    kubectl delete statefulset db
+}
