@@ -53,6 +53,13 @@ dns:
     clusterDomain: cluster.local
     # IPv4 addresses of the resolvers for other names; if empty, those in /etc/resolv.conf.
     upstream: []
+    # Resolvers for the names below a domain, such as "corp.example: [192.0.2.53]".
+    stubDomains: {}
+    # Clients besides Pods and nodes that may resolve names outside the cluster. Without this field,
+    # those with private addresses.
+    forwardFor: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
+    # Memory for cached responses of those resolvers; 0 disables the cache.
+    cacheMegabytes: 4
 
 containerRuntime:
     # Path of the CRI socket. With /run/podmesh/containerd/containerd.sock, "podmesh up" runs a
@@ -73,6 +80,30 @@ network:
     # Pod traffic between subnets uses VXLAN (UDP port 4789). true uses it within a subnet too, for
     # clouds that drop packets with Pod addresses. Equal on all nodes.
     alwaysTunnel: false
+    # wireguard encrypts all Pod traffic between this node and the others, through this UDP port.
+    encryption: none
+    wireGuardPort: 51871
+
+# These two fields and addons.traefik apply to the whole cluster: set them on one node, or equal on
+# several, and restart its daemon.
+loadBalancer:
+    # Serves Services of type LoadBalancer. Without this field it is on, except in clusters created
+    # by version 0.13.
+    enabled: true
+    # Free addresses of the nodes' subnet, such as 192.0.2.240-192.0.2.250 or 192.0.2.16/28. Each
+    # Service gets one. If empty, Services use the nodes' own addresses.
+    addresses: []
+
+addons:
+    # Manifests in this directory are applied to the cluster and kept applied.
+    directory: /var/lib/podmesh/addons
+    # Runs Traefik as the default IngressClass. Without this field it is on in clusters created by
+    # "podmesh up".
+    traefik: true
+
+storage:
+    # Where this node creates the volumes of the StorageClasses local and local-path.
+    localDirectory: /var/lib/podmesh/volumes
 
 kubelet:
     # Holds a directory for each Pod's volumes and generated files.
@@ -120,6 +151,9 @@ control:
 fencing:
     leaseMilliseconds: 5000
     marginMilliseconds: 1000
+    # Resets the machine if it still has a CSI volume mounted when its lease has run out. By default
+    # there is none.
+    watchdogDevice: /dev/watchdog
 
 audit:
     # An audit.k8s.io/v1 Policy. By default there is none, and auditing is off.

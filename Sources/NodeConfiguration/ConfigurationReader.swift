@@ -54,6 +54,16 @@ final class ConfigurationReader {
         return scalar.string
     }
 
+    /// An absolute path, without a trailing slash.
+    func path(_ name: String, or fallback: String) throws(ConfigurationError) -> String {
+        let text: String = try string(name, or: fallback)
+        let parts: [Substring] = text.split(separator: "/")
+        try check(
+            name, text.hasPrefix("/") && !parts.isEmpty && !parts.contains(".."),
+            "must be an absolute path below /, without \"..\"")
+        return parts.map { "/\($0)" }.joined()
+    }
+
     func required(_ name: String) throws(ConfigurationError) -> String {
         let value = try string(name, or: "")
         guard !value.isEmpty else {
@@ -83,7 +93,11 @@ final class ConfigurationReader {
     }
 
     func bool(_ name: String, or fallback: Bool) throws(ConfigurationError) -> Bool {
-        guard let node = node(name) else { return fallback }
+        try bool(name) ?? fallback
+    }
+
+    func bool(_ name: String) throws(ConfigurationError) -> Bool? {
+        guard let node = node(name) else { return nil }
         guard let value = node.bool else {
             throw Self.error(file, node, "\(path)\(name) must be true or false")
         }

@@ -76,16 +76,7 @@ extension MachineConfiguration {
                 "suspicionMilliseconds", or: mesh.suspicionMilliseconds, in: 100...600_000)
         }
         try readRaft(reader)
-        try reader.section("dns") { section throws(ConfigurationError) in
-            dns.port = try section.integer("port", or: dns.port, in: ports)
-            dns.clusterDomain = try section.string("clusterDomain", or: dns.clusterDomain)
-            try section.check(
-                "clusterDomain", DNSName.isSubdomain(dns.clusterDomain), "must be a DNS name")
-            dns.upstream = try section.strings("upstream")
-            try section.check(
-                "upstream", dns.upstream.allSatisfy { IPv4Address($0) != nil },
-                "must be a list of IPv4 addresses")
-        }
+        try readDNS(reader)
         try reader.section("containerRuntime") { section throws(ConfigurationError) in
             containerRuntime.endpoint = try section.string(
                 "endpoint", or: containerRuntime.endpoint)
@@ -108,6 +99,14 @@ extension MachineConfiguration {
         }
         try readFencing(reader)
         try readAudit(reader)
+        try readLoadBalancer(reader)
+        try reader.section("addons") { section throws(ConfigurationError) in
+            addOns.directory = try section.path("directory", or: addOns.directory)
+            addOns.isTraefikEnabled = try section.bool("traefik")
+        }
+        try reader.section("storage") { section throws(ConfigurationError) in
+            storage.localDirectory = try section.path("localDirectory", or: storage.localDirectory)
+        }
     }
 
     private mutating func readRaft(_ reader: ConfigurationReader) throws(ConfigurationError) {
@@ -151,6 +150,7 @@ extension MachineConfiguration {
                 "must be at least eight times raft.electionTimeoutMilliseconds")
             fencing.marginMilliseconds = try section.integer(
                 "marginMilliseconds", or: fencing.marginMilliseconds, in: 200...600_000)
+            fencing.watchdogDevice = try section.path("watchdogDevice", or: fencing.watchdogDevice)
         }
     }
 
@@ -203,27 +203,5 @@ extension MachineConfiguration {
             "must begin with http:// or https:// and name a host")
         kubelet.staticPodPeriodSeconds = try section.integer(
             "staticPodPeriodSeconds", or: kubelet.staticPodPeriodSeconds, in: 1...3_600)
-    }
-
-    private mutating func readNetwork(
-        _ reader: ConfigurationReader
-    ) throws(ConfigurationError) {
-        try reader.section("network") { section throws(ConfigurationError) in
-            network.podCIDR = try section.string("podCIDR", or: network.podCIDR)
-            try section.check(
-                "podCIDR", IPv4Network(network.podCIDR) != nil, "must be an IPv4 network")
-            network.serviceCIDR = try section.string("serviceCIDR", or: network.serviceCIDR)
-            try section.check(
-                "serviceCIDR", IPv4Network(network.serviceCIDR) != nil,
-                "must be an IPv4 network")
-            network.bridge = try section.string("bridge", or: network.bridge)
-            try section.check(
-                "bridge", (1...15).contains(network.bridge.utf8.count),
-                "must be an interface name of at most 15 characters")
-            network.cniConfigurationDirectory = try section.string(
-                "cniConfigurationDirectory", or: network.cniConfigurationDirectory)
-            network.mtu = try section.integer("mtu", or: network.mtu, in: 576...65_535)
-            network.alwaysTunnel = try section.bool("alwaysTunnel", or: network.alwaysTunnel)
-        }
     }
 }

@@ -1,4 +1,5 @@
 package import Base
+import Objects
 package import Raft
 
 /// Everything that an operator sets for one machine; read from one YAML file.
@@ -21,6 +22,9 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var control = Control()
     package var fencing = Fencing()
     package var audit = Audit()
+    package var loadBalancer: LoadBalancer = LoadBalancer()
+    package var addOns: AddOns = AddOns()
+    package var storage: Storage = Storage()
     /// `error`, `warning`, `info` or `debug`.
     package var logLevel = "info"
     /// The daemon's nice value; 0 leaves it as it was started.
@@ -43,6 +47,11 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var staticPodDirectory: String {
         kubelet.staticPodDirectory.isEmpty
             ? "\(dataDirectory)/manifests" : kubelet.staticPodDirectory
+    }
+
+    /// Manifests in it are applied to the cluster.
+    package var addOnDirectory: String {
+        addOns.directory.isEmpty ? "\(dataDirectory)/addons" : addOns.directory
     }
 
     /// Image archives in it are imported when the daemon starts.
@@ -82,6 +91,12 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var clusterDomain = "cluster.local"
         /// Servers that answer what the cluster does not know; empty means the machine's own.
         package var upstream: [String] = []
+        /// Servers for the names below a domain, by that domain in lower case.
+        package var stubDomains: [String: [String]] = [:]
+        /// Whose queries are forwarded, besides those of Pods and nodes; nil means private ranges.
+        package var forwardFor: [IPv4Network]?
+        /// The bound of the cache of forwarded responses; 0 disables it.
+        package var cacheMegabytes: Int = 4
     }
 
     package struct ContainerRuntime: Sendable, Equatable {
@@ -100,6 +115,28 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var mtu = 1500
         /// For networks that drop packets whose addresses are none of its machines'.
         package var alwaysTunnel = false
+        /// Whether Pod traffic to and from other nodes must go through WireGuard.
+        package var isEncrypted: Bool = false
+        package var wireGuardPort: Int = 51_871
+    }
+
+    /// These fields apply to the whole cluster; nil and empty leave them to other nodes.
+    package struct LoadBalancer: Sendable, Equatable {
+        package var isEnabled: Bool?
+        /// The entries of the address pool.
+        package var addresses: [String] = []
+    }
+
+    package struct AddOns: Sendable, Equatable {
+        /// Empty means `addons` in the data directory.
+        package var directory: String = ""
+        /// Applies to the whole cluster; nil leaves it to other nodes.
+        package var isTraefikEnabled: Bool?
+    }
+
+    package struct Storage: Sendable, Equatable {
+        /// Where this node creates local volumes.
+        package var localDirectory: String = LocalProvisioner.root
     }
 
     package struct Kubelet: Sendable, Equatable {
@@ -140,6 +177,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var leaseMilliseconds = 5_000
         /// How long it may take to end them.
         package var marginMilliseconds = 1_000
+        /// Resets the machine if it still has a CSI volume mounted after its lease; empty for none.
+        package var watchdogDevice: String = ""
     }
 
     package struct Audit: Sendable, Equatable {
