@@ -112,6 +112,8 @@ package struct KubeletCore: Sendable {
             configuration.hostsFile = facts.hostsFile ?? configuration.hostsFile
             areResizesStale = true
         case .hostProblem(let problem): node.hostProblem = problem
+        case .nodeAnnotation(let name, let value):
+            node.annotations[name] = value.map(JSON.string) ?? .null
         case .runtimeReady(let isReady, let message):
             onRuntimeReady(isReady, message, now, &out)
         case .contact(let contact):

@@ -14,6 +14,8 @@ package enum KubeletInput: Sendable {
     /// Why the machine cannot start Pods or load its rules, though the runtime is ready; nil if it
     /// can.
     case hostProblem(String?)
+    /// Keeps an annotation of the Node at this value; nil keeps it absent.
+    case nodeAnnotation(String, String?)
     /// This machine was in contact with the cluster at that instant, and knows what was decided
     /// about its Pods before. Fenced Pods run for a while from then on; before the first of a run,
     /// none is started.

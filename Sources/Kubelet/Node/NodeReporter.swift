@@ -13,6 +13,9 @@ struct NodeReporter: Sendable {
         didSet { isStale = true }
     }
 
+    /// What other parts of the daemon publish on the Node; null removes an annotation.
+    var annotations: [String: JSON] = [:] { didSet { isStale = true } }
+
     /// Set while the runtime's containers have not been listed for too long.
     var relistMessage: String? { didSet { if relistMessage != oldValue { isStale = true } } }
 
@@ -176,15 +179,16 @@ struct NodeReporter: Sendable {
         let desired = status(machine, node, wall)
         isWritingStatus = false
         guard let node else {
+            let attach: (String, JSON) = (
+                "volumes.kubernetes.io/controller-managed-attach-detach", "true"
+            )
             return .create(
                 .nodes,
                 [
                     "apiVersion": "v1", "kind": "Node",
                     "metadata": [
                         "name": .string(configuration.nodeName), "labels": labels(machine),
-                        "annotations": [
-                            "volumes.kubernetes.io/controller-managed-attach-detach": "true"
-                        ],
+                        "annotations": .object(JSONObject([attach] + annotationChanges(from: [:]))),
                     ],
                     "spec": [:], "status": Self.stamped(desired, wall),
                 ])
@@ -192,6 +196,10 @@ struct NodeReporter: Sendable {
         let wanted = labels(machine)
         if !(node.json["metadata"]?["labels"] ?? [:]).says(wanted) {
             return .patch(node.key, ["metadata": ["labels": wanted]])
+        }
+        let changes: [(String, JSON)] = annotationChanges(from: node.metadata.annotations)
+        guard changes.isEmpty else {
+            return .patch(node.key, ["metadata": ["annotations": .object(JSONObject(changes))]])
         }
         return write(desired, of: node, now, wall)
     }
@@ -209,6 +217,11 @@ struct NodeReporter: Sendable {
     }
 
     // MARK: The document
+
+    private func annotationChanges(from present: [String: String]) -> [(String, JSON)] {
+        annotations.filter { present[$0.key] != $0.value.string }
+            .sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
 
     private func labels(_ machine: MachineFacts) -> JSON {
         var labels = configuration.nodeLabels
