@@ -157,6 +157,8 @@ extension ControllerName {
         case .accountTokens: AccountTokenController.self
         case .certificates: CertificateController.self
         case .serviceAddresses: ServiceAddressController.self
+        case .loadBalancers: LoadBalancerController.self
+        case .encryption: EncryptionController.self
         case .roleAggregation: RoleAggregationController.self
         case .flowSchemas: FlowSchemaController.self
         case .quota: QuotaController.self

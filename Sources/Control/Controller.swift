@@ -31,6 +31,8 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case accountTokens
     case certificates
     case serviceAddresses
+    case loadBalancers
+    case encryption
     case roleAggregation
     case flowSchemas
     case quota

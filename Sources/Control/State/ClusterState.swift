@@ -21,6 +21,8 @@ package struct ClusterState: Sendable {
     private var podsByLabel: [ScopedLabel: Set<ObjectKey>] = [:]
     /// Services by the first member of their selector.
     private var servicesBySelector: [ScopedLabel: Set<ObjectKey>] = [:]
+    /// Services that are reached from outside, or still have the load balancer's condition.
+    private(set) var exposedServices: Set<ObjectKey> = []
     private var podsByClaim: [ObjectKey: Set<ObjectKey>] = [:]
     /// PersistentVolumes by the claim that they are for; those that are free under nil.
     private var volumesByClaim: [ObjectKey?: Set<ObjectKey>] = [:]
@@ -357,6 +359,9 @@ extension ClusterState {
                 apiServices[served.service, default: []].insert(key)
             }
         case .events: fresh[key] = object.json
+        case .services:
+            let service: ExposedService = ExposedService(object.json)
+            if service.isExposed || service.isManaged { exposedServices.insert(key) }
         default: break
         }
     }
@@ -396,6 +401,7 @@ extension ClusterState {
         if recordByUID[record.uid]?.key == key { recordByUID[record.uid] = nil }
         switch key.resource {
         case .nodes: nodes[key.name] = nil
+        case .services: exposedServices.remove(key)
         case .persistentVolumes:
             Self.remove(key, from: &volumesByClaim, at: VolumeRecord(record).claim)
         case .persistentVolumeClaims: unbound.remove(key)

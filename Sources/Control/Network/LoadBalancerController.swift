@@ -1,0 +1,143 @@
+import Base
+import JSON
+import Objects
+
+/// Writes the status of LoadBalancer Services. All share one key, so that no two get the same
+/// address or port.
+enum LoadBalancerController: Controller {
+    private static let component: String = "podmesh-load-balancer"
+    /// How long another controller may take before a Service is told that nobody serves it.
+    private static let patience: Span = .seconds(10)
+
+    static func keys(affectedBy change: ObjectChange, in state: ClusterState) -> [ObjectKey] {
+        let isRelevant: Bool =
+            switch change.key.resource {
+            case .services:
+                state.exposedServices.contains(change.key)
+                    || change.old.map { ExposedService($0.json).isExposed } ?? false
+            case .nodes: true
+            case .configMaps: change.key == ClusterSettings.key
+            case .pods: (state.pod(change.key) ?? change.oldPod)?.hostPorts.isEmpty == false
+            case .endpointSlices:
+                change.record?.labels[EndpointSlices.serviceLabel].map {
+                    state.exposedServices.contains(
+                        ObjectKey(.services, namespace: change.key.namespace, name: $0))
+                } ?? false
+            default: false
+            }
+        return isRelevant && !state.exposedServices.isEmpty ? [ClusterSettings.key] : []
+    }
+
+    static func reconcile(
+        _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
+    ) -> Reconciliation {
+        let settings: ClusterSettings = ClusterSettings(state.record(key)?.json ?? [:])
+        let services: [ExposedService] = servedFirst(in: state)
+        let ours: [ExposedService] =
+            settings.isLoadBalancerEnabled ? services.filter(\.wantsLoadBalancer) : []
+        var result: Reconciliation = Reconciliation()
+        for (service, placement) in zip(ours, place(ours, among: services, settings, in: state)) {
+            write(placement, to: service, in: state, context, &result)
+        }
+        for service in services where !settings.isLoadBalancerEnabled || !service.wantsLoadBalancer
+        {
+            release(service, in: state, context, &result)
+        }
+        if result.proposals.count > context.configuration.burstMax {
+            result.proposals.removeLast(result.proposals.count - context.configuration.burstMax)
+            result.requeue(after: .zero)
+        }
+        return result
+    }
+
+    /// Those that have an address come first, and then the older ones.
+    private static func servedFirst(in state: ClusterState) -> [ExposedService] {
+        let ranked: [(rank: (Int, WallTime, ObjectKey), service: ExposedService)] =
+            state.exposedServices.compactMap { state.record($0) }.map { record in
+                let service: ExposedService = ExposedService(record.json)
+                return ((service.ingress.isEmpty ? 1 : 0, record.createdAt, record.key), service)
+            }
+        return ranked.sorted { $0.rank < $1.rank }.map(\.service)
+    }
+
+    private static func place(
+        _ ours: [ExposedService], among services: [ExposedService], _ settings: ClusterSettings,
+        in state: ClusterState
+    ) -> [LoadBalancerPlacement] {
+        guard !ours.isEmpty else { return [] }
+        guard let pool = settings.pool else {
+            let message: String =
+                "loadBalancer.addresses in the ConfigMap kube-system/podmesh-settings is "
+                + "malformed; set it in a node's configuration and restart that daemon"
+            return ours.map {
+                LoadBalancerPlacement(addresses: $0.addresses, problem: ("InvalidPool", message))
+            }
+        }
+        let nodes: [Node] = state.records(.nodes).map { Node($0.json) }
+        guard pool.isEmpty else {
+            var allocator: PoolAllocator = PoolAllocator(
+                pool: pool, services: services, nodes: nodes)
+            return ours.map { allocator.place($0) }
+        }
+        var allocator: NodePortAllocator = NodePortAllocator(
+            services: services, nodes: nodes, in: state)
+        return ours.map { allocator.place($0) }
+    }
+
+    private static func write(
+        _ placement: LoadBalancerPlacement, to service: ExposedService, in state: ClusterState,
+        _ context: ControlContext, _ result: inout Reconciliation
+    ) {
+        guard let record = state.record(service.key) else { return }
+        if let (reason, message) = placement.problem {
+            result.events.append(event(about: service, isWarning: true, reason, message))
+        }
+        let isServed: Bool = !placement.addresses.isEmpty
+        let idle: String =
+            service.keepsExternalTraffic ? "no Ready node has a ready endpoint" : "no node is Ready"
+        let (reason, message): (String, String) =
+            placement.problem ?? (isServed ? ("Serving", "") : ("NoNodes", idle))
+        var status: JSON = record.status
+        var conditions: ConditionList = ConditionList(status["conditions"], now: context.wall)
+        conditions.set(
+            ExposedService.conditionType, isServed ? "True" : "False", reason: reason,
+            message: message, renewing: conditions[ExposedService.conditionType]?.message != message
+        )
+        status["conditions"] = conditions.json
+        let ingress: [JSON] = placement.addresses.map { ["ip": .string("\($0)"), "ipMode": "VIP"] }
+        status["loadBalancer"] = isServed ? ["ingress": .array(ingress)] : [:]
+        result.proposeStatus(status, of: record, why: "it says where the Service is served")
+    }
+
+    /// Takes back what this controller wrote, and leaves the Service to another.
+    private static func release(
+        _ service: ExposedService, in state: ClusterState, _ context: ControlContext,
+        _ result: inout Reconciliation
+    ) {
+        guard let record = state.record(service.key) else { return }
+        if service.isManaged {
+            var status: JSON = record.status
+            var conditions: ConditionList = ConditionList(status["conditions"], now: context.wall)
+            conditions.remove(ExposedService.conditionType)
+            status["conditions"] = conditions.conditions.isEmpty ? nil : conditions.json
+            status["loadBalancer"] = [:]
+            return result.proposeStatus(status, of: record, why: "it is no longer served")
+        }
+        guard service.wantsLoadBalancer, service.ingress.isEmpty else { return }
+        let due: WallTime = record.createdAt + patience
+        guard due <= context.wall else { return result.requeue(after: due - context.wall) }
+        result.events.append(
+            event(
+                about: service, isWarning: false, "LoadBalancerDisabled",
+                "no controller has assigned an address; to use the built-in one, set "
+                    + "loadBalancer.enabled in a node's configuration and restart its daemon"))
+    }
+
+    private static func event(
+        about service: ExposedService, isWarning: Bool, _ reason: String, _ message: String
+    ) -> EventDraft {
+        EventDraft(
+            about: service.key, uid: service.uid, isWarning: isWarning, reason: reason,
+            message: message, component: component)
+    }
+}
