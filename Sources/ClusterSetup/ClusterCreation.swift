@@ -6,6 +6,7 @@ import Gossip
 package import HostSystem
 import JSON
 package import NodeConfiguration
+import Objects
 package import PKI
 package import Store
 
@@ -13,8 +14,13 @@ package import Store
 /// and a kubeconfig for its administrator.
 package struct ClusterCreation: Sendable {
     package let configuration: MachineConfiguration
+    /// Whether Traefik runs unless a node's configuration says otherwise.
+    private let hasTraefik: Bool
 
-    package init(configuration: MachineConfiguration) { self.configuration = configuration }
+    package init(configuration: MachineConfiguration, hasTraefik: Bool = false) {
+        self.configuration = configuration
+        self.hasTraefik = hasTraefik
+    }
 
     package struct Result: Sendable {
         package let joinToken: JoinToken
@@ -44,6 +50,7 @@ package struct ClusterCreation: Sendable {
                 MachineRecord.key(of: configuration.name), founder.record.document),
             IdentityDirectory.BootstrapDocument(
                 token.key, token.storedDocument(expiry: tokenExpiry, at: now)),
+            settings(at: now),
         ]
         try LogDirectory.create(
             configuration.dataDirectory, clusterID: founder.contents.clusterID,
@@ -54,6 +61,24 @@ package struct ClusterCreation: Sendable {
             kubeconfig: try Kubeconfig(
                 ofAdministratorBy: authority, trusting: authority.certificatePEM, configuration,
                 at: now))
+    }
+
+    private func settings(at now: WallTime) -> IdentityDirectory.BootstrapDocument {
+        let key: ObjectKey = ClusterSettings.key
+        let enabled: [ClusterSettings.Field] = [.loadBalancer] + (hasTraefik ? [.traefik] : [])
+        var document: JSON = [
+            "apiVersion": "v1", "kind": "ConfigMap",
+            "metadata": [
+                "name": .string(key.name), "namespace": .string(key.namespace),
+                "uid": .string(UUID().uuidString.lowercased()),
+                "creationTimestamp": .string(now.rfc3339),
+            ],
+        ]
+        document[path: ["data", ClusterSettings.Field.enabledByDefault.rawValue]] =
+            .string(enabled.map(\.rawValue).joined(separator: ","))
+        return IdentityDirectory.BootstrapDocument(
+            Key(group: "", resource: key.resource.plural, namespace: key.namespace, name: key.name),
+            document)
     }
 }
 

@@ -95,7 +95,7 @@ package struct NodeUp: Sendable {
             say("Joined the cluster through \(server).")
         } else {
             try identity.checkFree(to: "create a cluster")
-            _ = try ClusterCreation(configuration: configuration).create(at: .now)
+            _ = try ClusterCreation(configuration: configuration, hasTraefik: true).create(at: .now)
             say("Created a cluster.")
         }
         // One that an earlier cluster has left.
