@@ -93,6 +93,7 @@ var targets: [Target] = [
     library("APIResources", uses: ["APITypes", "Expressions", "Store"]),
     library("APIServer", uses: ["APIResources"]),
     library("Control", uses: ["Objects"]),
+    library("AddOns", uses: ["APIResources", "Control"]),
     library("Kubelet", uses: ["Objects"]),
     library("Services", uses: ["Gossip"]),
     library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
@@ -120,7 +121,9 @@ var targets: [Target] = [
     library("ClusterSetup", uses: ["NodeConfiguration", "PKI"]),
     library(
         "DaemonProcess",
-        uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork", "PeerTransport", "YAML"]),
+        uses: [
+            "AddOns", "ClusterSetup", "ContainerRuntime", "HostNetwork", "PeerTransport", "YAML",
+        ]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
     library("NodeSetup", uses: ["ClusterAdmin"], with: [unoptimized]),
 
@@ -146,7 +149,7 @@ var targets: [Target] = [
     tests("Control", uses: ["Control"]),
     tests("Kubelet", uses: ["Kubelet"]),
     tests("Services", uses: ["Services"]),
-    tests("Daemon", uses: ["Daemon"]),
+    tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("Simulator", uses: ["Simulator"]),
     tests("Shell", uses: ["NodeSetup", "NIOEmbedded"]),
     tests("Bench", uses: ["Bench"]),

@@ -6,7 +6,7 @@ import Testing
     private static let pureRooms = [
         "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store",
         "APISchema", "APITypes", "APIResources", "APIServer", "Control", "Kubelet",
-        "Services", "Daemon", "Simulator",
+        "AddOns", "Services", "Daemon", "Simulator",
     ]
 
     private struct Ban: Sendable {

@@ -8,7 +8,7 @@ import Testing
     private static let cores =
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
-            "Control", "Kubelet", "Services",
+            "Control", "AddOns", "Kubelet", "Services",
         ]
 
     private static let shells = [
@@ -44,6 +44,7 @@ import Testing
         "APIResources": api,
         "APIServer": api + ["APIResources"],
         "Control": objects,
+        "AddOns": objects + ["Store", "APIResources", "Control"],
         "Kubelet": objects,
         "Services": ["Base", "Gossip"],
         "Daemon": cores,

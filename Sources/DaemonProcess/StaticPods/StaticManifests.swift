@@ -79,7 +79,7 @@ package struct StaticManifests {
     }
 
     /// A number or date may follow the extension: `.save.1`, `.bak-20260131`.
-    private static func isHiddenOrBackup(_ name: String) -> Bool {
+    static func isHiddenOrBackup(_ name: String) -> Bool {
         if name.hasPrefix(".") || name.hasSuffix("~") || name.hasSuffix("#") { return true }
         let extensions: ArraySlice<Substring> = name.lowercased().split(separator: ".").dropFirst()
         let last: Substring? = extensions.last { $0.first?.isLetter == true }

@@ -1,0 +1,151 @@
+import JSON
+
+extension Traefik {
+    private static let namespace: String = "kube-system"
+    private static let roleName: String = "podmesh:traefik"
+    private static let rbacGroup: String = "rbac.authorization.k8s.io"
+    /// With the instance, so that the Service selects no Pod of a user's own Traefik.
+    private static let labels: JSON = [
+        "app.kubernetes.io/name": "traefik", "app.kubernetes.io/instance": "podmesh",
+    ]
+
+    static func manifests(_ surroundings: Surroundings, apiPort: Int) -> [JSON] {
+        let account: JSON = object("v1", "ServiceAccount", in: namespace)
+        var deployment: JSON = object("apps/v1", "Deployment", in: namespace)
+        deployment["spec"] = [
+            "replicas": 2, "selector": ["matchLabels": labels],
+            "strategy": ["rollingUpdate": ["maxUnavailable": 0, "maxSurge": 1]],
+            "template": ["metadata": ["labels": labels], "spec": pod(surroundings, apiPort)],
+        ]
+        var service: JSON = object("v1", "Service", in: namespace)
+        service["spec"] = [
+            "type": "LoadBalancer", "selector": labels,
+            "ports": [
+                ["name": "web", "port": 80, "targetPort": "web"],
+                ["name": "websecure", "port": 443, "targetPort": "websecure"],
+            ],
+        ]
+        var ingressClass: JSON = object("networking.k8s.io/v1", "IngressClass")
+        ingressClass["spec"] = ["controller": "traefik.io/ingress-controller"]
+        if surroundings.otherDefaultClass == nil {
+            ingressClass[path: ["metadata", "annotations", defaultClassAnnotation]] = "true"
+        }
+        return [ingressClass, account, role, binding, deployment, service]
+    }
+
+    private static func object(
+        _ apiVersion: String, _ kind: String, named name: String = name,
+        in namespace: String? = nil
+    ) -> JSON {
+        var metadata: JSON = ["name": .string(name), "labels": labels]
+        if let namespace { metadata["namespace"] = .string(namespace) }
+        return ["apiVersion": .string(apiVersion), "kind": .string(kind), "metadata": metadata]
+    }
+
+    /// Traefik routes nothing until it has listed each of these, Nodes too.
+    private static var role: JSON {
+        func rule(_ group: JSON, _ resources: JSON, _ verbs: JSON = ["list", "watch"]) -> JSON {
+            ["apiGroups": [group], "resources": resources, "verbs": verbs]
+        }
+        var role: JSON = object("\(rbacGroup)/v1", "ClusterRole", named: roleName)
+        role["rules"] = [
+            rule("", ["nodes", "secrets", "services"]),
+            rule("discovery.k8s.io", ["endpointslices"]),
+            rule("networking.k8s.io", ["ingressclasses", "ingresses"]),
+            rule("networking.k8s.io", ["ingresses/status"], ["update"]),
+        ]
+        return role
+    }
+
+    private static var binding: JSON {
+        var binding: JSON = object("\(rbacGroup)/v1", "ClusterRoleBinding", named: roleName)
+        binding["roleRef"] = [
+            "apiGroup": .string(rbacGroup), "kind": "ClusterRole", "name": .string(roleName),
+        ]
+        binding["subjects"] = [
+            ["kind": "ServiceAccount", "name": .string(name), "namespace": .string(namespace)]
+        ]
+        return binding
+    }
+
+    private static func pod(_ surroundings: Surroundings, _ apiPort: Int) -> JSON {
+        var pod: JSON = [
+            "serviceAccountName": .string(name), "priorityClassName": "system-cluster-critical",
+            "securityContext": [
+                "runAsNonRoot": true, "runAsUser": 65_532, "runAsGroup": 65_532,
+                "seccompProfile": ["type": "RuntimeDefault"],
+            ],
+            "containers": [container(surroundings, apiPort)],
+        ]
+        // Every cluster starts with both replicas on its first node. This change of the template
+        // moves one when the second node joins, which a mere preference would never do.
+        if surroundings.hasSeveralNodes {
+            let term: JSON = [
+                "topologyKey": "kubernetes.io/hostname", "labelSelector": ["matchLabels": labels],
+                "matchLabelKeys": ["pod-template-hash"],
+            ]
+            pod["affinity"] = [
+                "podAntiAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": [term]]
+            ]
+        }
+        return pod
+    }
+
+    private static func container(_ surroundings: Surroundings, _ apiPort: Int) -> JSON {
+        let ping: JSON = ["path": "/ping", "port": "ping"]
+        return [
+            "name": .string(name), "image": .string(image), "command": ["traefik"],
+            "args": .array(arguments(surroundings).map(JSON.string)),
+            // Through the Service, a watch could hang on a dead node and miss that node's death.
+            "env": [
+                [
+                    "name": "KUBERNETES_SERVICE_HOST",
+                    "valueFrom": ["fieldRef": ["fieldPath": "status.hostIP"]],
+                ],
+                ["name": "KUBERNETES_SERVICE_PORT", "value": .string("\(apiPort)")],
+            ],
+            "ports": [
+                ["name": "web", "containerPort": 8_000],
+                ["name": "websecure", "containerPort": 8_443],
+                ["name": "ping", "containerPort": 8_080],
+            ],
+            // The ping succeeds a moment before the routes are loaded.
+            "readinessProbe": [
+                "httpGet": ping, "initialDelaySeconds": 2, "periodSeconds": 5, "timeoutSeconds": 5,
+            ],
+            "livenessProbe": ["httpGet": ping, "failureThreshold": 6, "timeoutSeconds": 5],
+            "resources": ["requests": ["cpu": "50m", "memory": "64Mi"]],
+            "securityContext": [
+                "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true,
+                "capabilities": ["drop": ["ALL"]],
+            ],
+        ]
+    }
+
+    private static func arguments(_ surroundings: Surroundings) -> [String] {
+        let provider: String = "--providers.kubernetesIngress"
+        var arguments: [String] = [
+            "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
+            "--log.level=INFO", "--log.noColor=true",
+            "--entryPoints.web.address=:8000", "--entryPoints.websecure.address=:8443",
+            "--entryPoints.websecure.http.tls=true",
+            "--entryPoints.ping.address=:8080", "--ping.entryPoint=ping",
+            "\(provider).ingressEndpoint.publishedService=\(namespace)/\(name)",
+            "\(provider).allowEmptyServices=true", "\(provider).strictPrefixMatching=true",
+            // By default the Pods of a dead node get requests for 2 s more, which hang for 30 s.
+            "--providers.providersThrottleDuration=100ms",
+            "--serversTransport.forwardingTimeouts.dialTimeout=500ms",
+        ]
+        for entryPoint in ["web", "websecure"] {
+            let lifeCycle: String = "--entryPoints.\(entryPoint).transport.lifeCycle"
+            // Nodes send it new connections until they learn that it terminates.
+            arguments += [
+                "\(lifeCycle).requestAcceptGraceTimeout=2s", "\(lifeCycle).graceTimeOut=20s",
+                "--entryPoints.\(entryPoint).asDefault=true",
+            ]
+        }
+        // Otherwise it also serves Ingresses without a class, and those of any other Traefik.
+        if surroundings.hasOtherClass { arguments.append("\(provider).ingressClass=\(name)") }
+        return arguments
+    }
+}

@@ -1,0 +1,116 @@
+import APIResources
+import AddOns
+import Base
+import ClusterSetup
+import Daemon
+import HostSystem
+import Logging
+import NIOCore
+import NIOHTTP1
+import NodeConfiguration
+import Objects
+import OutboundHTTP
+import Store
+
+/// Runs the ``AddOnCore``: shows it the add-on directory and the Store once a second, and sends
+/// its requests to this node's own API.
+struct AddOnWatch {
+    private let shell: DaemonShell
+    private let client: HTTPClient
+    private let skipLog: ProblemLog
+    private var directory: AddOnDirectory
+    private var core: AddOnCore
+
+    private static let period: Span = .seconds(1)
+    /// After a write, which the next one may have waited for.
+    private static let busyPeriod: Span = .milliseconds(100)
+
+    /// It ends with the process: a request cannot be cancelled, and must not delay the exit.
+    static func start(_ shell: DaemonShell) {
+        Task {
+            var watch: AddOnWatch = AddOnWatch(shell)
+            await watch.run()
+        }
+    }
+
+    private init(_ shell: DaemonShell) {
+        let configuration: MachineConfiguration = shell.configuration
+        let pool: [String] = configuration.loadBalancer.addresses
+        var fields: [ClusterSettings.Field: String] = [:]
+        fields[.loadBalancer] = configuration.loadBalancer.isEnabled?.description
+        fields[.pool] = pool.isEmpty ? nil : pool.joined(separator: ",")
+        fields[.traefik] = configuration.addOns.isTraefikEnabled?.description
+        core = AddOnCore(
+            node: configuration.name.text,
+            settings: SettingsPublisher(node: configuration.name.text, fields: fields),
+            traefik: Traefik(
+                version: Version.text, apiPort: configuration.api.port, startedAt: .now))
+        // Longer than a webhook may take.
+        client = HTTPClient(
+            target: .socket(AdministrationClient(configuration: configuration).socket),
+            timeout: .seconds(40))
+        directory = AddOnDirectory(path: configuration.addOnDirectory)
+        skipLog = ProblemLog(shell.logger)
+        self.shell = shell
+    }
+
+    private mutating func run() async {
+        var nextScan: Instant = .now
+        while !Task.isCancelled {
+            if Instant.now >= nextScan {
+                await scan()
+                nextScan = .now + Self.period
+            }
+            var isBusy: Bool = false
+            if let cluster = await shell.addOnInput { isBusy = await step(cluster) }
+            let pause: Span = isBusy ? Self.busyPeriod : Self.period
+            try? await Task.sleep(for: .nanoseconds(pause.nanoseconds))
+        }
+    }
+
+    private mutating func scan() async {
+        do {
+            directory = try await onBlockingThread { [directory] in
+                var scanned: AddOnDirectory = directory
+                try scanned.scan()
+                return scanned
+            }
+            skipLog.report(directory.skipped)
+            await step(.files(directory.files))
+        } catch {
+            await step(.directoryFailed("cannot read add-ons: \(error)"))
+        }
+    }
+
+    /// Returns whether the input had effects.
+    @discardableResult
+    private mutating func step(_ input: AddOnInput) async -> Bool {
+        var out: Outbox<AddOnEffect> = Outbox()
+        core.step(input, at: .now, into: &out)
+        for effect in out.effects {
+            switch effect {
+            case .warn(let message): shell.logger.warning("\(message)")
+            case .request(let ticket, let request): await step(await send(request, ticket))
+            }
+        }
+        return !out.isEmpty
+    }
+
+    private func send(_ request: AddOnRequest, _ ticket: Ticket) async -> AddOnInput {
+        do {
+            let response: HTTPClient.Response = try await client.request(
+                HTTPMethod(rawValue: request.method.rawValue), "\(request.path)?\(request.query)",
+                headers: [("content-type", request.contentType), ("user-agent", "podmesh-addon")],
+                body: request.body)
+            return .response(ticket, code: response.code, body: response.body)
+        } catch {
+            return .response(ticket, code: 0, body: Array(HTTPClient.reason(of: error).utf8))
+        }
+    }
+}
+
+extension DaemonShell {
+    fileprivate var addOnInput: AddOnInput? {
+        core.currentRegistry.map { .cluster(core.store.snapshot, $0, .now) }
+    }
+}
