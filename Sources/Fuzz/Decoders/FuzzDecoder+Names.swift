@@ -18,6 +18,7 @@ extension FuzzDecoder {
                     }
                 }
             }
+            if let fault = DNSSamples.relayFault(bytes) { return .broken(fault) }
             _ = DNSCodec.formatError(for: bytes)
             let answer = DNSCodec.decodeAnswer(bytes)
             guard answer.answers.count <= bytes.count else {
@@ -53,6 +54,21 @@ private enum DNSSamples {
         DNSQuestion(name: "_http._tcp.web.default.svc.cluster.local", type: .srv),
         DNSQuestion(name: "2.0.244.10.in-addr.arpa", type: .ptr),
     ]
+
+    /// What is passed on of an upstream response must fit the client, and be a response again.
+    static func relayFault(_ bytes: [UInt8]) -> String? {
+        for question in questions {
+            let query = DNSQuery(id: 0, question: question, hasOPT: bytes.count.isMultiple(of: 2))
+            guard let sent = UpstreamQuery(query).bytes(id: 0),
+                let response = try? UpstreamResponse(bytes, to: sent)
+            else { continue }
+            let relayed = response.bytes(for: query, bytesMax: 512, ageSeconds: 1)
+            guard relayed.count <= 512, (try? UpstreamResponse(relayed, to: sent)) != nil else {
+                return "a response is passed on as \(relayed)"
+            }
+        }
+        return nil
+    }
 
     static let queries: [[UInt8]] = questions.flatMap { question -> [[UInt8]] in
         guard let plain = DNSCodec.encodeQuery(question) else { return [] }

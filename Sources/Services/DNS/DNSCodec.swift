@@ -10,7 +10,7 @@ package enum DNSCodec {
     static let labelBytesMax = 63
     /// More than a name has labels.
     private static let pointersMax = 128
-    private static let optBytes = 11
+    static let optBytes = 11
 
     /// Reads a query with exactly one question; records behind it are passed over but for OPT.
     package static func decodeQuery(_ bytes: [UInt8]) throws(DecodeError) -> DNSQuery {
@@ -29,14 +29,18 @@ package enum DNSCodec {
         var query = DNSQuery(
             id: id, opcode: UInt8(truncatingIfNeeded: flags >> 11) & 0xF,
             recursionDesired: flags & 0x0100 != 0, question: question)
+        query.isCheckingDisabled = flags & 0x0010 != 0
+        query.wantsAuthenticData = flags & 0x0020 != 0
         for _ in 0..<(Int(answers) + Int(authorities) + Int(additionals)) {
             _ = try reader.readName()
             let type = DNSType(rawValue: try reader.readInteger())
             let size = try reader.readInteger()
-            try reader.skip(4)
+            try reader.skip(2)
+            let extendedFlags: UInt16 = try reader.readInteger()
             try reader.skip(Int(try reader.readInteger()))
             if type == .opt {
                 query.hasOPT = true
+                query.wantsSignatures = extendedFlags & 0x8000 != 0
                 query.payloadBytesMax = min(max(512, Int(size)), payloadBytesMax)
             }
         }

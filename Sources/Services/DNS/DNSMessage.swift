@@ -88,6 +88,10 @@ package struct DNSQuery: Sendable, Equatable {
     /// The largest answer over UDP that the client takes: 512 unless its OPT record says more.
     package var payloadBytesMax: Int
     package var hasOPT: Bool
+    /// The bits DO (RFC 3225), CD and AD (RFC 6840 §5.7), which change what a resolver responds.
+    package var wantsSignatures: Bool = false
+    package var isCheckingDisabled: Bool = false
+    package var wantsAuthenticData: Bool = false
 
     package init(
         id: UInt16, opcode: UInt8 = 0, recursionDesired: Bool = true, question: DNSQuestion,

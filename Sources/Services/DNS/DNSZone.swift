@@ -50,6 +50,13 @@ package struct DNSZone: Sendable {
         case follow([DNSRecord], DNSQuestion)
     }
 
+    /// Whether rows that a restarted node has yet to hear could turn this into a success.
+    package func isPremature(_ resolution: Resolution) -> Bool {
+        guard !isComplete else { return false }
+        guard case .answer(let answer) = resolution else { return true }
+        return answer.code != .noError
+    }
+
     /// Takes a row of the assignment table.
     package mutating func update(_ entry: AssignmentEntry) {
         let name = Name(namespace: entry.key.namespace, name: entry.key.name)
