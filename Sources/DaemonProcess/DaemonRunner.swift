@@ -77,7 +77,7 @@ package struct DaemonRunner: Sendable {
             auditor: auditor)
         let server = try await listen(front, trust, apiLoops)
         await listenAsKubelet(front, trust, apiLoops, logger)
-        try await listen(shell.zone, on: apiLoops.next())
+        try await startDNS(shell, on: apiLoops.next())
         network.prepare()
         network.holdVirtualAddress(false)
         await enter(shell, identity)
@@ -95,6 +95,7 @@ package struct DaemonRunner: Sendable {
             group.addTask { await watch.watchExits() }
             group.addTask { await StaticPodWatch(configuration, shell, logger).run() }
             await waitForStop(shell, server)
+            await shell.dns.handOver()
             runtime.shutDown()
             group.cancelAll()
         }
@@ -247,20 +248,10 @@ package struct DaemonRunner: Sendable {
         }
     }
 
-    private func listen(
-        _ zone: NIOLockedValueBox<DNSZone>, on eventLoop: any EventLoop
-    ) async throws {
-        let server = DNSServer(eventLoop: eventLoop, zone: zone) { [configuration] in
-            let upstream =
-                configuration.dns.upstream.isEmpty
-                ? DNSConfiguration.machine(files: ["/etc/resolv.conf"]).servers
-                : configuration.dns.upstream
-            // A server that asks itself would never answer.
-            return upstream.filter { $0 != configuration.address }
-        }
+    private func startDNS(_ shell: DaemonShell, on eventLoop: any EventLoop) async throws {
         try await reportingPort(configuration.dns.port, "dns.port") {
-            _ = try await server.listen(
-                address: configuration.address, port: configuration.dns.port)
+            try await shell.dns.start(
+                on: eventLoop, formerPeers: shell.peersFile.read().map(\.address))
         }
     }
 
@@ -328,6 +319,8 @@ package struct DaemonRunner: Sendable {
     ) async throws(ShellError) -> Value {
         do {
             return try await bind()
+        } catch let error as ShellError {
+            throw error
         } catch let error as IOError where error.errnoCode == EADDRINUSE {
             throw ShellError(
                 .addressInUse, "listen on port \(port) (\(field) in the configuration)",

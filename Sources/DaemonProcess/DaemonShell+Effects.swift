@@ -84,7 +84,9 @@ extension DaemonShell {
         case .podFenced(let pod): logFencing(of: pod)
         case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
         case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
-        case .setRoutes(let routes): network.setRoutes(routes)
+        case .setRoutes(let routes):
+            network.setRoutes(routes)
+            dns.setPeers(routes.map(\.gateway))
         case .setProxyRules(let proxy, let isProvisional):
             network.setProxyRules(of: proxy, isProvisional: isProvisional)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)

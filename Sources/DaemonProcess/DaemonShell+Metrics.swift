@@ -3,6 +3,7 @@ import Base
 import Daemon
 import Gossip
 import HTTP
+import HostNetwork
 import HostSystem
 import NIOHTTP1
 import NodeMetrics
@@ -45,6 +46,7 @@ extension DaemonShell {
         addRequests(to: &text)
         addIdentities(to: &text)
         addAudit(to: &text)
+        dns.statistics.add(to: &text)
         return text.text + ProcessMetrics().text
     }
 

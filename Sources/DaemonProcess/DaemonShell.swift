@@ -47,6 +47,7 @@ actor DaemonShell {
     let peersFile: PeersFile
     /// What the DNS server answers from, on a thread of its own.
     let zone: NIOLockedValueBox<DNSZone>
+    nonisolated let dns: NodeDNS
     var datagrams: DatagramSocket?
     var links: PeerLinks?
     var front: APIFront?
@@ -137,6 +138,7 @@ actor DaemonShell {
         podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
         peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
         zone = NIOLockedValueBox(core.services.zone)
+        dns = NodeDNS(configuration: configuration, zone: zone, logger: logger)
         waitingReads = WaitingReads(countMax: core.configuration.limits.waitingReadsMax)
         self.eventLoop = eventLoop
         self.logger = logger

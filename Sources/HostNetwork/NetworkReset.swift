@@ -17,6 +17,7 @@ package enum NetworkReset {
         let script: String = ["ip podmesh", "ip \(PodTunnel.device)", "inet podmesh-policies"]
             .map { "table \($0)\ndelete table \($0)\n" }.joined()
         try SystemCommand.run("nft", ["-f", "-"], input: script)
+        try NodeDNS.reset()
         FirewallExceptions(configuration.network).remove()
         try Folder.remove(
             CNIConfiguration.path(in: configuration.network.cniConfigurationDirectory))

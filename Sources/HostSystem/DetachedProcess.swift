@@ -11,9 +11,11 @@ package enum DetachedProcess {
     /// - Parameters:
     ///   - arguments: beginning with the name under which it runs.
     ///   - log: receives its output.
+    ///   - inheriting: the descriptors that it gets nevertheless, under the same numbers.
     @discardableResult
     package static func start(
-        _ program: String, _ arguments: [String], environment: [String], log: String = "/dev/null"
+        _ program: String, _ arguments: [String], environment: [String], log: String = "/dev/null",
+        inheriting: [Int32] = []
     ) throws(ShellError) -> Int32 {
         var files: posix_spawn_file_actions_t = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&files)
@@ -22,8 +24,12 @@ package enum DetachedProcess {
         posix_spawn_file_actions_addopen(&files, 1, log, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         posix_spawn_file_actions_adddup2(&files, 1, 2)
         for descriptor in try Folder.list("/proc/self/fd").compactMap(Int32.init)
-        where descriptor > 2 {
+        where descriptor > 2 && !inheriting.contains(descriptor) {
             posix_spawn_file_actions_addclose(&files, descriptor)
+        }
+        // Duplicating a descriptor onto itself clears its FD_CLOEXEC.
+        for descriptor in inheriting {
+            posix_spawn_file_actions_adddup2(&files, descriptor, descriptor)
         }
 
         // The daemon ignores SIGTERM, by which a machine that shuts down ends the child.

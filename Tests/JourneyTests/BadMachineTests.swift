@@ -38,7 +38,8 @@ extension JourneyTests {
         ) async throws {
             let name = "machine-1"
             let daemon = try cluster.machine(name).daemonPID
-            let sections = ["mesh": 7946, "raft": 7947, "api": 6443, "dns": 53]
+            // Port 53 can be shared, so DNS gets the kubelet's.
+            let sections = ["mesh": 7946, "raft": 7947, "api": 6443, "dns": 10250]
             let ports = sections.map { section, port in
                 "\(section): {port: \(section == field ? port : port + 1000)}"
             }

@@ -1,3 +1,4 @@
+import Base
 import HostNetwork
 import NIOConcurrencyHelpers
 import NIOCore
@@ -9,11 +10,15 @@ import Testing
     @Test func `a client of TCP that asks on and reads nothing is hung up on`() async throws {
         let loop = NIOSingletons.posixEventLoopGroup.any()
         let zone = NIOLockedValueBox(DNSZone(domain: "cluster.local"))
-        let server = DNSServer(eventLoop: loop, zone: zone) { [] }
-        let listener = try await server.listen(address: "127.0.0.1", port: 0)
+        zone.withLockedValue { $0.isComplete = true }
+        let clients = ForwardingClients(podNetwork: nil, others: nil)
+        let server = DNSServer(
+            eventLoop: loop, zone: zone, forwarding: DNSServer.Forwarding(clients: clients) { [] })
+        let sockets = try DNSSockets(address: "127.0.0.1", port: 0)
+        try await server.serve(sockets)
         let client = try await ClientBootstrap(group: loop)
             .channelOption(.autoRead, value: false)
-            .connect(to: try #require(listener.localAddress)).get()
+            .connect(to: try #require(sockets.address)).get()
         let question = DNSQuestion(name: "a.default.svc.cluster.local", type: .a)
         let query = try #require(DNSCodec.encodeQuery(question))
         var queries = client.allocator.buffer(capacity: 1_000 * (query.count + 2))
@@ -22,6 +27,6 @@ import Testing
             queries.writeBytes(query)
         }
         while client.isActive { try? await client.writeAndFlush(queries).get() }
-        try await listener.close().get()
+        await server.close()
     }
 }

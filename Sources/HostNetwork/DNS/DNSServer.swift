@@ -1,5 +1,6 @@
-import Base
+package import Base
 import HTTP
+import HostSystem
 package import NIOConcurrencyHelpers
 package import NIOCore
 import NIOPosix
@@ -8,30 +9,69 @@ package import Services
 /// Answers DNS queries over UDP and TCP from the cluster's zone and passes the rest on to the
 /// upstream servers. Runs on an event loop of its own, so that queries do not wait for the log.
 package final class DNSServer: Sendable {
+    /// How names outside the cluster are resolved, and for whom.
+    package struct Forwarding: Sendable {
+        package var clients: ForwardingClients
+        /// Gives the servers that know all other names, which may change.
+        package var servers: @Sendable () -> [String]
+        package var stubDomains = StubDomains([:])
+        package var cacheBytesMax = 0
+        /// Of all upstream servers.
+        package var port = 53
+        /// The address whose port 53 leads to this server, unless a query bypasses the redirect.
+        var redirectedAddress: String?
+
+        package init(clients: ForwardingClients, servers: @escaping @Sendable () -> [String]) {
+            self.clients = clients
+            self.servers = servers
+        }
+    }
+
+    private struct State {
+        var clients: ForwardingClients
+        var listeners: [any Channel] = []
+        var connections = 0
+        /// Resume the queries that wait for the zone to be complete.
+        var held: [@Sendable () -> Void] = []
+    }
+
     private let eventLoop: any EventLoop
     private let zone: NIOLockedValueBox<DNSZone>
     private let forwarder: DNSForwarder
+    private let state: NIOLockedValueBox<State>
+    private let counts = NIOLockedValueBox(DNSStatistics())
 
+    private static let heldMax = 16_384
+    /// How often a start looks at the zone, and a stop at the work that is left.
+    private static let pollPeriod = TimeAmount.milliseconds(10)
     private static let tcpBytesMax = 65_535
     /// Answers that a client of TCP has not read; one that goes on asking is hung up on.
     private static let answersWaterMark = ChannelOptions.Types.WriteBufferWaterMark(
         low: 512 * 1_024, high: 1_024 * 1_024)
 
-    /// - Parameters:
-    ///   - zone: may be replaced at any time; each query is answered from the newest.
-    ///   - upstream: gives the servers that know all other names, which may change.
+    /// - Parameter zone: may be replaced at any time; each query is answered from the newest.
     package init(
-        eventLoop: any EventLoop, zone: NIOLockedValueBox<DNSZone>,
-        upstream: @escaping @Sendable () -> [String]
+        eventLoop: any EventLoop, zone: NIOLockedValueBox<DNSZone>, forwarding: Forwarding
     ) {
         self.eventLoop = eventLoop
         self.zone = zone
-        forwarder = DNSForwarder(eventLoop: eventLoop, servers: upstream)
+        forwarder = DNSForwarder(eventLoop: eventLoop, settings: forwarding, statistics: counts)
+        state = NIOLockedValueBox(State(clients: forwarding.clients))
     }
 
-    /// Binds both transports of one address, and gives the one for TCP.
-    package func listen(address: String, port: Int) async throws -> any Channel {
-        _ = try await DatagramBootstrap(group: eventLoop)
+    package var statistics: DNSStatistics {
+        var statistics = counts.withLockedValue { $0 }
+        (statistics.cacheEntries, statistics.cacheBytes) = forwarder.cacheUsage
+        return statistics
+    }
+
+    package func setNodes(_ nodes: Set<IPv4Address>) {
+        state.withLockedValue { $0.clients.nodes = nodes }
+    }
+
+    /// Reads from the sockets, which it owns from now on.
+    package func serve(_ sockets: DNSSockets) async throws {
+        let datagrams = try await DatagramBootstrap(group: eventLoop)
             .channelOption(.datagramVectorReadMessageCount, value: 16)
             .channelOption(
                 .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 16 * 2_048))
@@ -40,13 +80,16 @@ package final class DNSServer: Sendable {
                     try channel.pipeline.syncOperations.addHandler(DatagramResponder(self))
                 }
             }
-            .bind(host: address, port: port).get()
+            .withBoundSocket(sockets.datagram).get()
         let gauge = ConnectionGauge(limit: 256)
-        return try await ServerBootstrap(group: eventLoop)
-            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+        let streams = try await ServerBootstrap(group: eventLoop)
             .childChannelOption(.writeBufferWaterMark, value: Self.answersWaterMark)
-            .childChannelInitializer { channel in
+            .childChannelInitializer { [state] channel in
                 guard gauge.admit(channel) else { return channel.close() }
+                state.withLockedValue { $0.connections += 1 }
+                channel.closeFuture.whenComplete { _ in
+                    state.withLockedValue { $0.connections -= 1 }
+                }
                 return channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     try pipeline.addHandler(
@@ -55,14 +98,41 @@ package final class DNSServer: Sendable {
                     try pipeline.addHandler(StreamResponder(self))
                 }
             }
-            .bind(host: address, port: port).get()
+            .withBoundSocket(sockets.stream).get()
+        // NIO has just shortened the backlog to its default.
+        sockets.listen()
+        state.withLockedValue { $0.listeners += [datagrams, streams] }
+    }
+
+    /// Leaves further queries in the sockets, and waits until those already read have responses.
+    package func drain(within limit: Span) async {
+        for listener in state.withLockedValue({ $0.listeners }) {
+            try? await listener.setOption(.autoRead, value: false).get()
+        }
+        let end: Instant = .now + limit
+        var isIdle = false
+        while !isIdle, Instant.now < end {
+            // On the loop, so that no response is half on its way.
+            let check = eventLoop.scheduleTask(in: Self.pollPeriod) { [self] in
+                forwarder.isIdle && state.withLockedValue { $0.connections == 0 && $0.held.isEmpty }
+            }
+            isIdle = (try? await check.futureResult.get()) ?? true
+        }
+    }
+
+    package func close() async {
+        for listener in state.withLockedValue({ $0.listeners }) { try? await listener.close() }
     }
 
     /// Answers one query; nothing at all for bytes that are no query.
     fileprivate func answer(
         _ bytes: [UInt8], from client: String?, overStream: Bool,
-        _ reply: @escaping @Sendable ([UInt8]) -> Void
+        _ send: @escaping @Sendable ([UInt8]) -> Void
     ) {
+        let reply: @Sendable ([UInt8]) -> Void = { [counts] response in
+            counts.withLockedValue { $0.responses[Int(response[3] & 0xF)] += 1 }
+            send(response)
+        }
         let query: DNSQuery
         do throws(DecodeError) {
             query = try DNSCodec.decodeQuery(bytes)
@@ -78,22 +148,58 @@ package final class DNSServer: Sendable {
         }
         let zone = zone.withLockedValue { $0 }
         let resolution: DNSZone.Resolution = zone.resolve(query.question, client: client)
-        guard case .forward = resolution else {
-            return respond(resolution, to: query, limit: limit, reply)
+        guard !zone.isPremature(resolution) else {
+            return hold { [self] in answer(bytes, from: client, overStream: overStream, send) }
         }
-        forwarder.forward(bytes, overStream: overStream) { [self] response in
+        guard case .forward = resolution else {
+            return respond(resolution, to: query, from: client, limit: limit, reply)
+        }
+        @Sendable func conclude(_ response: [UInt8]?, or code: DNSResponseCode) {
             let zone: DNSZone = self.zone.withLockedValue { $0 }
             if let local = zone.resolve(query.question, client: client, after: response) {
-                return respond(local, to: query, limit: limit, reply)
+                return respond(local, to: query, from: client, limit: limit, reply)
             }
-            guard let response else { return respond(.forward, to: query, limit: limit, reply) }
-            reply(response)
+            let failure = DNSAnswer(code: code, isAuthoritative: false)
+            reply(response ?? DNSCodec.encode(failure, to: query, bytesMax: limit))
+        }
+        guard admit(client) else { return conclude(nil, or: .refused) }
+        forwarder.forward(query, overStream: overStream, bytesMax: limit) {
+            conclude($0, or: .serverFailure)
+        }
+    }
+
+    /// Whether to forward a query of this client; counts those that are not.
+    private func admit(_ client: String?) -> Bool {
+        if state.withLockedValue({ $0.clients.contains(client) }) { return true }
+        counts.withLockedValue { $0.rejectedClients += 1 }
+        return false
+    }
+
+    /// A client takes an error as final, but repeats a query that was dropped.
+    private func hold(_ resume: @escaping @Sendable () -> Void) {
+        let count = state.withLockedValue { state -> Int? in
+            guard state.held.count < Self.heldMax else { return nil }
+            state.held.append(resume)
+            return state.held.count
+        }
+        if count == nil { counts.withLockedValue { $0.dropped += 1 } }
+        if count == 1 { resumeWhenComplete() }
+    }
+
+    private func resumeWhenComplete() {
+        eventLoop.scheduleTask(in: Self.pollPeriod) { [self] in
+            guard zone.withLockedValue({ $0.isComplete }) else { return resumeWhenComplete() }
+            let held = state.withLockedValue { state in
+                defer { state.held = [] }
+                return state.held
+            }
+            for resume in held { resume() }
         }
     }
 
     /// What is still to be forwarded here has no upstream server.
     private func respond(
-        _ resolution: DNSZone.Resolution, to query: DNSQuery, limit: Int,
+        _ resolution: DNSZone.Resolution, to query: DNSQuery, from client: String?, limit: Int,
         _ reply: @escaping @Sendable ([UInt8]) -> Void
     ) {
         switch resolution {
@@ -101,11 +207,12 @@ package final class DNSServer: Sendable {
             let turned = answer.rotated(by: .random(in: 0 ... .max))
             reply(DNSCodec.encode(turned, to: query, bytesMax: limit))
         case .follow(let aliases, let target):
-            guard let question = DNSCodec.encodeQuery(target) else {
-                let failure = DNSAnswer(code: .serverFailure, answers: aliases)
-                return reply(DNSCodec.encode(failure, to: query, bytesMax: limit))
+            // Such a client follows the alias through a resolver of its own.
+            guard admit(client) else {
+                let answer = DNSAnswer(answers: aliases)
+                return reply(DNSCodec.encode(answer, to: query, bytesMax: limit))
             }
-            forwarder.forwardWhole(question) { response in
+            forwarder.forwardWhole(target) { response in
                 let rest = DNSCodec.decodeAnswer(response ?? [])
                 let answer = DNSAnswer(code: rest.code, answers: aliases + rest.answers)
                 reply(DNSCodec.encode(answer, to: query, bytesMax: limit))

@@ -66,7 +66,7 @@ extension Doctor {
         }
         do throws(ShellError) {
             try SystemCommand.run("nft", ["--check", "--file", "-"], input: proxy.rules.script)
-            return []
+            return dnsRules
         } catch {
             return [
                 HostProblem(
@@ -74,6 +74,27 @@ extension Doctor {
                     fix: "modprobe --all nf_tables nft_nat nft_masq nft_numgen nft_fib_ipv4")
             ]
         }
+    }
+
+    private var dnsRules: [HostProblem] {
+        let script: DNSRedirectScript = DNSRedirectScript(
+            address: configuration.address, port: NodeDNS.internalPorts.lowerBound,
+            podCIDR: configuration.network.podCIDR)
+        for servesOthers in configuration.dns.port == 53 ? [false, true] : [false] {
+            do throws(ShellError) {
+                try SystemCommand.run(
+                    "nft", ["--check", "--file", "-"],
+                    input: script.text(servesOthers: servesOthers))
+            } catch {
+                let rules: String = servesOthers ? "DNS rules for outside clients" : "DNS rules"
+                return [
+                    HostProblem(
+                        "nft rejects \(rules): \((error.underlying ?? "").prefix { $0 != "\n" })",
+                        fix: "modprobe --all nft_nat nft_socket", isError: !servesOthers)
+                ]
+            }
+        }
+        return []
     }
 
     // MARK: Ports
@@ -87,7 +108,9 @@ extension Doctor {
     }
 
     var ports: [HostProblem] {
-        let dns: [(port: Int, transport: String, field: String)] = ["tcp", "udp"].map {
+        // The daemon does not bind port 53, so that it can share it with a host resolver.
+        let transports: [String] = configuration.dns.port == 53 ? [] : ["tcp", "udp"]
+        let dns: [(port: Int, transport: String, field: String)] = transports.map {
             (configuration.dns.port, $0, "dns.port")
         }
         return (listeners + dns).filter { isTaken($0.port, isStream: $0.transport == "tcp") }.map {

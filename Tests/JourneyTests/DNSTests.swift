@@ -1,0 +1,179 @@
+import Foundation
+import Testing
+
+extension JourneyTests {
+    /// Cluster DNS beside other users of port 53, and through restarts. The tests' own computer is
+    /// the client on the LAN.
+    @Suite(.serialized) struct DNS {
+        let cluster = Cluster.shared
+        let node = "machine-2"
+        var address: String { cluster.address(of: node) }
+
+        private static let name = "kubernetes.default.svc.cluster.local"
+
+        init() async throws { try await cluster.settle() }
+
+        @discardableResult
+        private func shell(_ script: String, on machine: String? = nil) async throws -> String {
+            let result = try await cluster.inside(machine ?? node, "sh", "-ec", script)
+            guard result.succeeded else { throw Failed("\(result)") }
+            return result.trimmed
+        }
+
+        /// Runs dnsmasq, which gives every name below `lan` the address 192.0.2.53.
+        private func withResolver(
+            _ command: String = "dnsmasq", _ body: () async throws -> Void
+        ) async throws {
+            try await shell(
+                "\(command) --conf-file=/dev/null --no-resolv --user=root --group=root "
+                    + "--local-ttl=60 --address=/lan/192.0.2.53 --pid-file=/run/dnsmasq.pid")
+            let stop = "kill $(cat /run/dnsmasq.pid)"
+            do { try await body() } catch {
+                try await shell(stop)
+                throw error
+            }
+            try await shell(stop)
+        }
+
+        private func expectResolverOnLAN() async throws {
+            for transport in ["+notcp", "+tcp"] {
+                #expect(try await cluster.dig(node, [transport, "a.lan"]) == ["192.0.2.53"])
+            }
+        }
+
+        /// From a Pod, from the host's network, and from another node as through `kube-dns`.
+        private func expectClusterDNS(throughService: Bool = true) async throws {
+            for server in [address] + (throughService ? ["10.96.0.10"] : []) {
+                let found = try await cluster.exec("probe-2", "nslookup", Self.name, server)
+                #expect(found.output.contains("10.96.0.1\n"), "\(found)")
+            }
+            for (machine, transport) in [(node, "+notcp"), (node, "+tcp"), ("machine-1", "+tcp")] {
+                let query = "dig +short \(transport) @\(address) \(Self.name)"
+                #expect(try await shell(query, on: machine) == "10.96.0.1")
+            }
+        }
+
+        /// Restarts the daemon with this `dns` section, and afterwards without it.
+        private func withSettings(_ section: String, _ body: () async throws -> Void) async throws {
+            let path = "\(cluster.state)/machines/\(node)/disk/etc/podmesh/config.yaml"
+            let original = try String(contentsOfFile: path, encoding: .utf8)
+            func restart(with text: String) async throws {
+                try text.write(toFile: path, atomically: true, encoding: .utf8)
+                try await cluster.restartDaemonInOrder(of: node)
+            }
+            do {
+                try await restart(with: "\(original)\ndns: \(section)\n")
+                try await body()
+            } catch {
+                try await restart(with: original)
+                throw error
+            }
+            try await restart(with: original)
+        }
+
+        @Test func `a hostPort gets outside queries, and Pods keep cluster DNS`() async throws {
+            _ = try await cluster.deployProbes()
+            try await cluster.apply(
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: ad-blocker, labels: {app: ad-blocker}}
+                spec:
+                  nodeName: \(node)
+                  terminationGracePeriodSeconds: 0
+                  containers:
+                    - name: main
+                      image: busybox
+                      command: [sleep, "5353"]
+                      ports:
+                        - {containerPort: 53, hostPort: 53, protocol: UDP}
+                        - {containerPort: 53, hostPort: 53}
+                """)
+            _ = try await cluster.runningContainers("app=ad-blocker", count: 1)
+            // The image has no DNS server, so the host's runs in the Pod's network.
+            try await withResolver("nsenter --net --target $(pgrep -fx 'sleep 5353') dnsmasq") {
+                try await expectResolverOnLAN()
+                try await expectClusterDNS()
+            }
+            try await cluster.endPods("app=ad-blocker")
+            try await eventually("cluster DNS serves the LAN again") {
+                try await cluster.dig(node, [Self.name]) == ["10.96.0.1"]
+            }
+        }
+
+        @Test func `a host resolver serves the LAN, and can be the upstream server`() async throws {
+            _ = try await cluster.deployProbes()
+            try await withResolver("dnsmasq --bind-interfaces --listen-address=\(address)") {
+                try await withSettings("{upstream: [\(address)], forwardFor: []}") {
+                    try await expectResolverOnLAN()
+                    try await expectClusterDNS()
+                    let found = try await cluster.exec("probe-2", "nslookup", "-type=a", "b.lan")
+                    #expect(found.output.contains("192.0.2.53"), "\(found)")
+                }
+            }
+        }
+
+        @Test func `on another port, only Pods and nodes get forwarded names`() async throws {
+            _ = try await cluster.deployProbes()
+            try await withResolver {
+                try await withSettings(
+                    "{port: 5353, forwardFor: [], stubDomains: {lan: [127.0.0.1]}}"
+                ) {
+                    // `kube-dns` needs the same port on all nodes.
+                    try await expectClusterDNS(throughService: false)
+                    let query = "dig +short -p 5353 @\(address) a.lan"
+                    for _ in 0..<2 {
+                        #expect(try await shell(query, on: "machine-1") == "192.0.2.53")
+                    }
+                    try await expectResolverOnLAN()
+                    let outside = try await Command(arguments: [
+                        "dig", "-p", "5353", "@\(address)", "a.lan",
+                    ]).run()
+                    #expect(outside.output.contains("status: REFUSED"), "\(outside)")
+                    #expect(
+                        try await cluster.dig(node, ["-p", "5353", Self.name]) == ["10.96.0.1"])
+                    let metrics = try await cluster.kubectl(
+                        "get", "--raw", "/metrics", through: node
+                    ).lines
+                    #expect(metrics.contains("podmesh_dns_cache_hits_total 1"))
+                    #expect(
+                        metrics.contains(#"podmesh_dns_forwards_rejected_total{reason="client"} 1"#)
+                    )
+                }
+            }
+        }
+
+        @Test func `no lookup fails while the daemon restarts`() async throws {
+            // Twenty a second, of which none is repeated.
+            let stop = "\(cluster.folder)/work/stop-lookups"
+            try? FileManager.default.removeItem(atPath: stop)
+            let lookups = try Command(arguments: [
+                "sh", "-c",
+                """
+                until [ -e \(stop) ]; do
+                    for transport in +notcp +tcp; do
+                        dig +short +tries=1 +time=10 $transport @\(address) \(Self.name) 2>&1 |
+                            grep . || echo failed &
+                    done
+                    sleep 0.1
+                done
+                wait
+                """,
+            ]).start()
+            defer { _ = FileManager.default.createFile(atPath: stop, contents: nil) }
+            for pause in [Duration.zero, .seconds(2)] {
+                try await cluster.restartDaemonInOrder(of: node, after: pause)
+            }
+            _ = FileManager.default.createFile(atPath: stop, contents: nil)
+            #expect(Set(await lookups.result().lines) == ["10.96.0.1"])
+            #expect(try await shell("pgrep --exact podmesh-dns || true").isEmpty)
+        }
+
+        @Test func `the rules come back after a firewall has flushed them`() async throws {
+            try await shell("nft delete table ip podmesh-dns")
+            try await eventually("DNS responds again") {
+                try await cluster.dig(node, [Self.name]) == ["10.96.0.1"]
+            }
+        }
+    }
+}
