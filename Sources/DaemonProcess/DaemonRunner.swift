@@ -81,6 +81,7 @@ package struct DaemonRunner: Sendable {
         network.prepare()
         network.holdVirtualAddress(false)
         await enter(shell, identity)
+        AddOnWatch.start(shell)
         Systemd.notifyReady()
         logger.info(
             """
