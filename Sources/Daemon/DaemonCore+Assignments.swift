@@ -75,7 +75,7 @@ extension DaemonCore {
         )
     }
 
-    private mutating func warn(
+    mutating func warn(
         about key: AssignmentKey, _ reason: String, _ message: String, at now: Instant
     ) {
         let object: ObjectKey = ObjectKey(

@@ -69,8 +69,6 @@ extension DaemonCore {
             leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
         guard let holds = virtualAddress.review(view, at: now) else { return }
         out.append(.holdVirtualAddress(holds))
-        var tags = MeshTags(configuration)
-        tags.addressTerm = virtualAddress.term
-        stepGossip(.updateTags(tags.tags), at: now)
+        publishTags(at: now)
     }
 }

@@ -154,7 +154,7 @@ extension DaemonCore {
         if !leadership.isLoading { publish(Array(rows.values), at: now) }
         let values = objects.map { ($0.0, $0.1?.json) }
         tellKubelet(values, at: now)
-        updateRoutes(values, into: &out)
+        updateNetwork(values, into: &out)
         updatePolicies(values)
     }
 
@@ -166,7 +166,7 @@ extension DaemonCore {
         return switch key.resource {
         case .nodes, .services, .persistentVolumes: true
         case .pods: ownMention.isFound(in: document.bytes)
-        default: observed.documents.contains(key)
+        default: observed.documents.contains(key) || key == ClusterSettings.key
         }
     }
 
@@ -175,8 +175,10 @@ extension DaemonCore {
         endWatches(into: &out)
         identities = IdentityBook(store.snapshot)
         onIdentitiesChanged(at: now, into: &out)
-        if observed.hasStarted { restartKubeletView(at: now) }
-        reloadRoutes(into: &out)
+        if observed.hasStarted {
+            restartKubeletView(at: now)
+            reloadNetwork(into: &out)
+        }
         evaluateReads(at: now, into: &out)
     }
 

@@ -47,6 +47,8 @@ extension DaemonCore {
         perform(liveness.onGossip(member, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
         reviewRowSize(at: now)
+        let offer: [IPv4Network] = MeshTags(member.tags)?.announcedSubnets ?? []
+        announcer.note(member.name, member.status, offer: offer, at: now)
         guard member.status != previous else { return }
         membership.lookAgain(at: now)
         let isSilent = member.status == .suspect || member.status == .failed
@@ -56,6 +58,13 @@ extension DaemonCore {
         {
             stepRaft(.falseVerdict, at: now)
         }
+    }
+
+    mutating func publishTags(at now: Instant) {
+        var tags: MeshTags = MeshTags(configuration)
+        tags.addressTerm = virtualAddress.term
+        tags.announcedSubnets = announcer.offer
+        stepGossip(.updateTags(tags.tags), at: now)
     }
 
     /// Where a peer receives the log, as the mesh knows it.

@@ -192,6 +192,7 @@ extension DaemonCore {
             pending.remove(number)
             api.hasBeenCurrent = true
             restartKubeletView(at: now)
+            reloadNetwork(into: &out)
         case .bootstrap:
             pending.remove(number)
         }

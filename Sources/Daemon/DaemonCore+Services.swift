@@ -27,13 +27,20 @@ extension DaemonCore {
         if !recovery.isDone { services.recovery = recovery }
     }
 
-    /// Keeps the routes to the Pods of every other machine, and what zones the machines are in.
-    mutating func updateRoutes(
+    /// Keeps the routes to the Pods of every other machine, what zones the machines are in, and
+    /// the load balancer's pool.
+    mutating func updateNetwork(
         _ objects: [(ObjectKey, JSON?)], into out: inout Outbox<DaemonEffect>
     ) {
-        for (key, json) in objects where key.resource == .nodes {
-            // What a snapshot on the disk held was never told as a change.
-            guard routes.isLoaded else { return reloadRoutes(into: &out) }
+        guard routes.isLoaded else { return }
+        for (key, json) in objects {
+            if key == ClusterSettings.key { reloadLoadBalancer() }
+            guard key.resource == .nodes else { continue }
+            if key.name == configuration.name.text {
+                guard (json.flatMap { Node($0).wireGuard } != nil) == routes.isEncrypting
+                else { return reloadNetwork(into: &out) }
+                reloadLoadBalancer()
+            }
             noteNodeZone(key.name, json)
             // Named without its argument, the method would be kept with a copy of this core.
             let route = json.flatMap { self.route($0) }
@@ -42,13 +49,18 @@ extension DaemonCore {
         routes.publish(into: &out)
     }
 
-    mutating func reloadRoutes(into out: inout Outbox<DaemonEffect>) {
+    /// Only from a Store that has been current: an older one may lack Nodes, or their WireGuard
+    /// keys, and the kernel's routes of the previous run are better.
+    mutating func reloadNetwork(into out: inout Outbox<DaemonEffect>) {
+        let own: JSON? = object(ObjectKey(.nodes, name: configuration.name.text))
+        self.routes.isEncrypting = own.flatMap { Node($0).wireGuard } != nil
         var routes: [String: PodRoute] = [:]
         for (key, json) in objects(in: .resource(group: "", resource: "nodes")) {
             routes[key.name] = route(json)
             noteNodeZone(key.name, json)
         }
         self.routes.load(routes, into: &out)
+        reloadLoadBalancer()
     }
 
     private mutating func noteNodeZone(_ name: String, _ json: JSON?) {
@@ -64,8 +76,10 @@ extension DaemonCore {
             let podCIDR = node.podCIDR.flatMap({ IPv4Network($0) }),
             let gateway = node.internalAddress.flatMap({ IPv4Address($0) })
         else { return nil }
+        let wireGuard: WireGuardEndpoint? = routes.isEncrypting ? node.wireGuard : nil
         return PodRoute(
             podCIDR: podCIDR.description, gateway: gateway.description,
-            isTunnelled: !(configuration.neighbours?.contains(gateway) ?? true))
+            isTunnelled: wireGuard == nil && !(configuration.neighbours?.contains(gateway) ?? true),
+            wireGuard: wireGuard)
     }
 }

@@ -39,6 +39,9 @@ package struct DaemonCore: Sendable {
     var virtualAddress = VirtualAddress()
     /// Something changed that the virtual address depends on.
     var isAddressStale = false
+    var announcer: AddressAnnouncer
+    /// The machine is shutting down, or was removed from the cluster.
+    var isDeparting: Bool = false
     var publisher = AssignmentPublisher()
     var wallTime = WallTime(seconds: 0)
     var tickets = TicketCounter()
@@ -96,6 +99,7 @@ package struct DaemonCore: Sendable {
             incarnation: UInt64(max(0, wallTime.seconds)), certificate: configuration.certificate,
             tags: MeshTags(configuration).tags)
         liveness = NodeLiveness(configuration, at: now)
+        announcer = AddressAnnouncer(name: configuration.name)
         membership = MembershipPolicy(
             replacementDelay: configuration.limits.voterReplacementDelay)
         gossip = GossipCore(
@@ -203,6 +207,8 @@ package struct DaemonCore: Sendable {
             if case .finished(_, .success(.sandbox(let sandbox))) = input {
                 notePolicies(of: sandbox)
             }
+            if case .shutdown = input { isDeparting = true }
+        case .subnets(let subnets): announcer.subnets = subnets
         case .usage(let reports): stepControl(.measured(PodUsage(reports)), at: now)
         case .signed(let ticket, let answer): stepControl(.signed(ticket, answer), at: now)
         case .webhookAnswered(let number, let uid, let answer):
@@ -228,6 +234,7 @@ package struct DaemonCore: Sendable {
         consider(membership.deadline)
         consider(liveness.deadline)
         consider(virtualAddress.deadline)
+        consider(announcer.deadline)
         consider(upkeep.deadline)
         consider(services.deadline)
         if leadership.isControlling { consider(control.deadline) }
@@ -280,6 +287,7 @@ package struct DaemonCore: Sendable {
             if news.isEmpty { readmitNodes(at: now) }
             settleLog(at: now, into: &out)
             if isAddressStale { reviewVirtualAddress(at: now, into: &out) }
+            reviewAnnouncements(at: now, into: &out)
             guard
                 !gossipEffects.isEmpty || !raftEffects.isEmpty || !controlEffects.isEmpty
                     || !kubeletEffects.isEmpty || !news.isEmpty || areReadsDue
@@ -304,7 +312,9 @@ package struct DaemonCore: Sendable {
                 kubeletEffects.recycle(&effects)
             }
         }
-        services.publish(rows: gossip.table.count, at: now, into: &out)
+        if services.publish(rows: gossip.table.count, at: now, into: &out) {
+            reloadBalancedAddresses()
+        }
         publishPolicies(into: &out)
         renewView()
         deadline = earliestDeadline
@@ -368,6 +378,7 @@ package struct DaemonCore: Sendable {
     private mutating func onLeave(at now: Instant) {
         guard !isLeaving else { return }
         isLeaving = true
+        if isRemoved { isDeparting = true }
         isAddressStale = true
         // A leader of version 0.13 would not wait for the longer leases of a restarting node.
         guard raft.membership.members.allSatisfy({ isUpgraded($0) }) else {

@@ -103,6 +103,8 @@ package enum DaemonEffect: Sendable {
     case setPolicyRules(PolicyRules)
     /// This machine leads, or no longer does: take or give up the API's virtual address.
     case holdVirtualAddress(Bool)
+    /// Answer ARP for exactly these LoadBalancer addresses, and tell the neighbours so.
+    case announceAddresses([IPv4Address])
     /// The zone changed; the responder reads it from the core.
     case zoneChanged
 
@@ -127,8 +129,14 @@ package struct PodRoute: Hashable, Sendable {
     package var gateway: String
     /// Whether a router stands between, which knows nothing of Pods.
     package var isTunnelled: Bool
+    /// Set when both machines encrypt; that takes the place of the tunnel.
+    package var wireGuard: WireGuardEndpoint?
 
-    package init(podCIDR: String, gateway: String, isTunnelled: Bool = false) {
+    package init(
+        podCIDR: String, gateway: String, isTunnelled: Bool = false,
+        wireGuard: WireGuardEndpoint? = nil
+    ) {
+        self.wireGuard = wireGuard
         self.podCIDR = podCIDR
         self.gateway = gateway
         self.isTunnelled = isTunnelled

@@ -57,6 +57,8 @@ package enum DaemonInput: Sendable {
     case certificateInstalled(GossipCertificate)
     /// Anything for the kubelet: facts of the machine, answers of the runtime.
     indirect case kubelet(KubeletInput)
+    /// The subnets in which this machine can announce LoadBalancer addresses.
+    case subnets([IPv4Network])
     /// The answer to `.measureUsage`: what the machines told in time.
     case usage([UsageReport])
     /// The answer to `.sign`.

@@ -11,11 +11,14 @@ struct MeshTags {
     var fencingTime: Span?
     /// See ``VirtualAddress/term``.
     var addressTerm: UInt64?
+    /// See ``AddressAnnouncer/offer``.
+    var announcedSubnets: [IPv4Network] = []
 
     private static let apiKey = "api"
     private static let raftKey = "raft"
     private static let fencingKey = "lease"
     private static let addressKey = "vip"
+    private static let subnetsKey: String = "lb"
 
     init(_ configuration: DaemonConfiguration) {
         api = configuration.apiPort
@@ -32,6 +35,8 @@ struct MeshTags {
         self.raft = raft
         fencingTime = tags[Self.fencingKey].flatMap { Int64($0) }.map(Span.milliseconds)
         addressTerm = tags[Self.addressKey].flatMap { UInt64($0) }
+        announcedSubnets = (tags[Self.subnetsKey] ?? "").split(separator: ",")
+            .compactMap { IPv4Network(String($0)) }
     }
 
     var tags: [String: String] {
@@ -39,6 +44,9 @@ struct MeshTags {
         tags[GossipMember.largeTablesTag] = "1"
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
+        if !announcedSubnets.isEmpty {
+            tags[Self.subnetsKey] = announcedSubnets.map(\.description).joined(separator: ",")
+        }
         return tags
     }
 }

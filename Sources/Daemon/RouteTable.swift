@@ -12,6 +12,8 @@ struct RouteTable: Sendable {
     /// Nil until the Nodes are loaded.
     private var published: [PodRoute]?
     private var isStale: Bool = false
+    /// Whether this node's own Node has a WireGuard key, which is what its peers go by, too.
+    var isEncrypting: Bool = false
 
     var isLoaded: Bool { published != nil }
 

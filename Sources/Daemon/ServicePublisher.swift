@@ -33,6 +33,8 @@ package struct ServicePublisher: Sendable {
         proxy = ServiceProxy(configuration: configuration.proxy, machine: configuration.name)
     }
 
+    var balancedAddresses: [BalancedAddress] { proxy.balancedAddresses }
+
     var deadline: Instant? {
         if recovery != nil { return .zero }
         if isZoneStale || isProxyStale { return pauseEnd }
@@ -76,11 +78,15 @@ package struct ServicePublisher: Sendable {
     }
 
     /// Tells the shell what changed since the last call. `rows` is the size of the table.
-    mutating func publish(rows: Int, at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        guard isZoneStale || isProxyStale, pauseEnd <= now, recovery == nil else { return }
+    /// Returns whether the proxy was among it.
+    mutating func publish(
+        rows: Int, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) -> Bool {
+        guard isZoneStale || isProxyStale, pauseEnd <= now, recovery == nil else { return false }
         pauseEnd = now + .milliseconds(Int64(rows / Self.rowsPerMillisecond))
         if isZoneStale { out.append(.zoneChanged) }
         if isProxyStale { out.append(.setProxyRules(proxy, isProvisional: !areServicesKnown)) }
-        (isZoneStale, isProxyStale) = (false, false)
+        defer { (isZoneStale, isProxyStale) = (false, false) }
+        return isProxyStale
     }
 }

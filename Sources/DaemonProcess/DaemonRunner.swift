@@ -80,6 +80,8 @@ package struct DaemonRunner: Sendable {
         try await startDNS(shell, on: apiLoops.next())
         network.prepare()
         network.holdVirtualAddress(false)
+        let networkWatch: NetworkWatch = NetworkWatch(configuration, shell)
+        await networkWatch.report()
         await enter(shell, identity)
         AddOnWatch.start(shell)
         Systemd.notifyReady()
@@ -94,6 +96,7 @@ package struct DaemonRunner: Sendable {
             let watch: RuntimeWatch = RuntimeWatch(configuration: configuration, shell: shell)
             group.addTask { await watch.watchReadiness() }
             group.addTask { await watch.watchExits() }
+            group.addTask { await networkWatch.run() }
             group.addTask { await StaticPodWatch(configuration, shell, logger).run() }
             await waitForStop(shell, server)
             await shell.dns.handOver()
@@ -143,7 +146,9 @@ package struct DaemonRunner: Sendable {
                 directory: directory, contents: identity, vaultKey: vaultKey, trust: trust),
             core: core, sealer: sealer, log: log.directory,
             runtime: try RuntimeClient(endpoint: configuration.containerRuntime.endpoint),
-            network: MachineNetwork(configuration: configuration, health: health, logger: logger),
+            network: MachineNetwork(
+                configuration: configuration, wireGuardKey: identity.wireGuardKey, health: health,
+                logger: logger),
             eventLoop: loop, logger: logger)
         log.directory.onPersisted { shell.didPersist($0, $1) }
         return shell

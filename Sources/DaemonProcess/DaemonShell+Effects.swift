@@ -32,9 +32,7 @@ extension DaemonShell {
             }
         case .sendState(let name, let address, let payload):
             links?.send([PeerFrame.stateKind] + payload, of: .state, to: name, at: address)
-        case .memberForgotten(let name):
-            logger.info("member \(name) was dropped from the member list")
-            noteMembers()
+        case .memberForgotten(let name): onMemberForgotten(name)
         case .nameConflict(let record):
             nameConflict = record
             onExpelled?()
@@ -91,6 +89,7 @@ extension DaemonShell {
             network.setProxyRules(of: proxy, isProvisional: isProvisional)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)
         case .holdVirtualAddress(let isHolder): network.holdVirtualAddress(isHolder)
+        case .announceAddresses(let addresses): arp.announce(addresses)
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
         case .mark(let text): logger.debug("\(text)")
         }
@@ -175,6 +174,11 @@ extension DaemonShell {
         logger.info(
             "member \(member.name) is \(member.status)", metadata: ["at": "\(member.address)"])
         if !member.isLive { links?.disconnect(member.name) }
+        noteMembers()
+    }
+
+    private func onMemberForgotten(_ name: MachineName) {
+        logger.info("member \(name) was dropped from the member list")
         noteMembers()
     }
 

@@ -39,6 +39,7 @@ actor DaemonShell {
     let runtime: RuntimeClient
     nonisolated let listLog: ProblemLog
     let network: MachineNetwork
+    let arp: ARPResponder
     let jobs = JobQueue()
     let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
     nonisolated let webhooks = WebhookClient()
@@ -135,6 +136,7 @@ actor DaemonShell {
         self.log = log
         self.runtime = runtime
         self.network = network
+        arp = ARPResponder(logger: logger)
         podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
         peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
         zone = NIOLockedValueBox(core.services.zone)

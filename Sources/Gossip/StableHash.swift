@@ -2,14 +2,16 @@
 /// between honest peers and is no protection against forgery; the seal of a datagram is.
 ///
 /// FNV-1a over the bytes, and the finalizer of MurmurHash3 to spread the result.
-struct StableHash {
+package struct StableHash {
     private var state: UInt64 = 0xCBF2_9CE4_8422_2325
+
+    package init() {}
 
     mutating func combine(_ byte: UInt8) {
         state = (state ^ UInt64(byte)) &* 0x0000_0100_0000_01B3
     }
 
-    mutating func combine(_ text: String) {
+    package mutating func combine(_ text: String) {
         var text = text
         text.withUTF8 { for byte in $0 { combine(byte) } }
         // A byte that UTF-8 never uses ends the text, so that ("ab", "c") is not ("a", "bc").
@@ -22,7 +24,7 @@ struct StableHash {
         }
     }
 
-    var value: UInt64 {
+    package var value: UInt64 {
         var word = state
         word = (word ^ (word >> 33)) &* 0xFF51_AFD7_ED55_8CCD
         word = (word ^ (word >> 33)) &* 0xC4CE_B9FE_1A85_EC53

@@ -22,7 +22,9 @@ package struct FirewallExceptions: Sendable {
     package func script(given listing: String) -> String? {
         let lines: [Substring] = listing.split(separator: "\n")
         let rules: [String: [String]] = [
-            "INPUT": ["-i \(bridge) -s \(podCIDR)", "-i \(PodTunnel.device) -s \(podCIDR)"],
+            "INPUT": [bridge, PodTunnel.device, WireGuardRules.device].map {
+                "-i \($0) -s \(podCIDR)"
+            },
             "FORWARD": [
                 "-s \(podCIDR)", "-d \(podCIDR)",
                 // Services whose endpoints are no Pods.

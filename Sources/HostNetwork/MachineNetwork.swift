@@ -6,6 +6,7 @@ package import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 package import NodeConfiguration
+package import Objects
 package import Services
 
 /// Gives the kernel the routes and rules that the core decided on, one change after the other on
@@ -14,7 +15,8 @@ package import Services
 /// Others change the machine's network, too: whoever restarts it, or its firewall, takes routes,
 /// rules and addresses along. So what is missing is given to the kernel again from time to time.
 package final class MachineNetwork: Sendable {
-    private let configuration: MachineConfiguration.Network
+    private let machine: MachineConfiguration
+    private var configuration: MachineConfiguration.Network { machine.network }
     private let address: String
     private let virtualAddress: String
     private let health: ProxyHealthServer
@@ -27,6 +29,7 @@ package final class MachineNetwork: Sendable {
     private enum RuleSet: String, CaseIterable {
         case services = "Service"
         case policies = "NetworkPolicy"
+        case encryption = "WireGuard"
     }
 
     /// Why the kernel lacks the current rules; empty while it has them.
@@ -40,6 +43,7 @@ package final class MachineNetwork: Sendable {
 
     // Used on the queue only.
     private nonisolated(unsafe) var routes: RouteTable
+    private nonisolated(unsafe) var wireGuard: WireGuardDevice
     /// As the core wants them; nil until it has said so.
     private nonisolated(unsafe) var rules: ProxyRules?
     private nonisolated(unsafe) var holdsVirtualAddress = false
@@ -54,8 +58,12 @@ package final class MachineNetwork: Sendable {
 
     private static let restorePeriod = DispatchTimeInterval.seconds(30)
 
-    package init(configuration: MachineConfiguration, health: ProxyHealthServer, logger: Logger) {
-        self.configuration = configuration.network
+    package init(
+        configuration: MachineConfiguration, wireGuardKey: [UInt8], health: ProxyHealthServer,
+        logger: Logger
+    ) {
+        machine = configuration
+        wireGuard = WireGuardDevice(configuration: configuration, privateKey: wireGuardKey)
         address = configuration.address
         routes = RouteTable(address: configuration.address)
         virtualAddress = configuration.api.virtualAddress
@@ -86,6 +94,7 @@ package final class MachineNetwork: Sendable {
             try? filterBridge()
             attempt(FirewallExceptions(configuration).restore)
             attempt { () throws(ShellError) in try routes.restore() }
+            loadEncryption()
             restoreRules()
             attempt(loading: .policies) { () throws(ShellError) in try policies.restore() }
             if holdsVirtualAddress { updateVirtualAddress(isNews: false) }
@@ -133,7 +142,37 @@ package final class MachineNetwork: Sendable {
     package func setRoutes(_ routes: [PodRoute]) {
         queue.async { [self] in
             attempt { () throws(ShellError) in try self.routes.load(routes) }
+            loadEncryption()
         }
+    }
+
+    /// Starts WireGuard, and returns how peers reach it; nil if it does not work.
+    package func startEncryption() async -> WireGuardEndpoint? {
+        await withCheckedContinuation { continuation in
+            queue.async { [self] in
+                continuation.resume(returning: loadEncryption() ? try? wireGuard.endpoint() : nil)
+            }
+        }
+    }
+
+    /// Starts `wireguard-go` again if it has died.
+    package func restoreEncryption() {
+        queue.async { [self] in
+            if !WireGuardDevice.exists { loadEncryption() }
+        }
+    }
+
+    /// A node whose encryption was switched off keeps the device until its peers know.
+    @discardableResult
+    private func loadEncryption() -> Bool {
+        attempt(loading: .encryption) { () throws(ShellError) in
+            if configuration.isEncrypted || routes.areSomeEncrypted == true {
+                try wireGuard.load(routes.wireGuardRules)
+            } else if routes.areSomeEncrypted == false {
+                try wireGuard.remove()
+            }
+        }
+        return failures.withLockedValue { $0[.encryption] == nil }
     }
 
     package func setProxyRules(of proxy: ServiceProxy, isProvisional: Bool) {
@@ -230,8 +269,11 @@ package final class MachineNetwork: Sendable {
     ) {
         queue.async { [self] in
             attempt { () throws(ShellError) in try routes.setPodCIDR(podCIDR) }
+            loadEncryption()
+            let encrypted: Int? =
+                configuration.isEncrypted ? try? WireGuardDevice.mtu(machine) : nil
             let text = CNIConfiguration.conflist(
-                podCIDR: podCIDR, bridge: configuration.bridge, mtu: configuration.mtu)
+                podCIDR: podCIDR, bridge: configuration.bridge, mtu: encrypted ?? configuration.mtu)
             let path = CNIConfiguration.path(in: configuration.cniConfigurationDirectory)
             // The runtime has no network while it reads a new file.
             guard FileManager.default.contents(atPath: path) != Data(text.utf8) else {

@@ -7,6 +7,9 @@ package enum NetworkReset {
     package static func run(_ configuration: MachineConfiguration) throws {
         var routes: RouteTable = RouteTable(address: configuration.address)
         try routes.load([])
+        var wireGuard: WireGuardDevice = WireGuardDevice(
+            configuration: configuration, privateKey: [])
+        try wireGuard.remove()
         let bridge: String = configuration.network.bridge
         if if_nametoindex(bridge) != 0 { try SystemCommand.run("ip", ["link", "delete", bridge]) }
         let address: String = configuration.api.virtualAddress

@@ -74,7 +74,7 @@ package struct PodTunnel {
     }
 
     /// The address of a machine's end: the one that its Pods know it by.
-    private static func end(of podCIDR: String) -> String {
+    static func end(of podCIDR: String) -> String {
         IPv4Network(podCIDR)?.address(at: 1)?.description ?? ""
     }
 

@@ -13,6 +13,15 @@ struct RouteTable {
 
     init(address: String) { self.address = address }
 
+    /// Nil until the routes and the range are known.
+    var wireGuardRules: WireGuardRules? {
+        guard let routes, let podCIDR else { return nil }
+        return WireGuardRules(routes: routes, podCIDR: podCIDR, address: address)
+    }
+
+    /// Whether some go through WireGuard, whose device has them; nil until they are known.
+    var areSomeEncrypted: Bool? { routes?.contains { $0.wireGuard != nil } }
+
     mutating func load(_ routes: [PodRoute]) throws(ShellError) {
         self.routes = routes
         try restore()
@@ -34,7 +43,9 @@ struct RouteTable {
         // A network that is reached by another way now has its route replaced.
         let networks = Set(routes.map(\.podCIDR))
         let gone = present.filter { !networks.contains($0.podCIDR) }.map(\.podCIDR).sorted()
-        let missing = routes.filter { !$0.isTunnelled && !present.contains($0) }
+        let missing = routes.filter {
+            !$0.isTunnelled && $0.wireGuard == nil && !present.contains($0)
+        }
         try Self.run(
             "ip",
             gone.map { "route del \($0) proto \(PodRoute.mark)" }
@@ -65,7 +76,7 @@ struct RouteTable {
     }
 
     /// One process for all; what fails does not keep the rest from being done.
-    private static func run(_ program: String, _ lines: [String]) throws(ShellError) {
+    static func run(_ program: String, _ lines: [String]) throws(ShellError) {
         guard !lines.isEmpty else { return }
         let input = lines.map { $0 + "\n" }.joined()
         try SystemCommand.run(program, ["-force", "-batch", "-"], input: input)

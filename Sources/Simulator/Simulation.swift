@@ -39,6 +39,7 @@ package struct Simulation {
         }
         if problem == nil {
             cluster.startLoad()
+            if seed % 2 == 1 { cluster.startLoadBalancers() }
             for (after, fault) in plan.faults { world.schedule(fault, after: after) }
             world.run(for: plan.length)
             problem = settle(cluster)

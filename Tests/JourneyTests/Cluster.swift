@@ -29,6 +29,10 @@ struct Cluster: Sendable {
     static let pair = Cluster(of: 2, in: "pair", networks: ["172.30.96"])
     /// Three machines on which the package is installed.
     static let bare = Cluster(of: 3, in: "bare", networks: ["172.30.97"], isBare: true)
+    /// Three nodes behind LoadBalancer addresses.
+    static let balanced = Cluster(of: 3, in: "balanced", networks: ["172.30.100"])
+    /// Three nodes that switch to WireGuard.
+    static let encrypted = Cluster(of: 3, in: "encrypted", networks: ["172.30.101"])
 
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false,

@@ -148,8 +148,11 @@ extension Doctor {
             status.hasPrefix("Status: active")
         {
             let rules: [Substring] = status.split(separator: "\n").filter { $0.contains("ALLOW") }
-            let isOpen: Bool = listeners.allSatisfy { listener in
-                rules.contains { $0.hasPrefix("Anywhere") || $0.contains("\(listener.port)") }
+            let network: MachineConfiguration.Network = configuration.network
+            let ports: [Int] =
+                listeners.map(\.port) + (network.isEncrypted ? [network.wireGuardPort] : [])
+            let isOpen: Bool = ports.allSatisfy { port in
+                rules.contains { $0.hasPrefix("Anywhere") || $0.contains("\(port)") }
             }
             if !isOpen {
                 problems.append(

@@ -45,11 +45,19 @@ package struct Doctor: Sendable {
     }
 
     private var programs: [HostProblem] {
-        let packages: [(program: String, package: String, isNeeded: Bool)] = [
+        var packages: [(program: String, package: String, isNeeded: Bool)] = [
             ("ip", "iproute2", true), ("nft", "nftables", true), ("iptables", "iptables", true),
             ("sysctl", "procps", true), ("conntrack", "conntrack", false),
             ("busybox", "busybox", false),
         ]
+        if configuration.network.isEncrypted {
+            packages.append(("wg", "wireguard-tools", true))
+            if access("/sys/module/wireguard", F_OK) != 0,
+                (try? SystemCommand.run("modprobe", ["--dry-run", "wireguard"])) == nil
+            {
+                packages.append(("wireguard-go", "wireguard-go", true))
+            }
+        }
         return packages.filter { Programs.path(of: $0.program) == nil }.map {
             HostProblem(
                 "\($0.program) is not installed", fix: "apt install \($0.package)",

@@ -21,6 +21,8 @@ package struct ServiceProxy: Sendable, Equatable {
     private var services: [AssignmentKey: ServiceAssignment] = [:]
     /// What the assignment table says of Pods that Services select.
     private var pods: [AssignmentKey: AssignmentValue] = [:]
+    /// The Services that have an address from a load balancer.
+    private var balanced: Set<AssignmentKey> = []
     private var zones: [String: String] = [:]
     private var silentNodes: Set<MachineName> = []
 
@@ -35,6 +37,11 @@ package struct ServiceProxy: Sendable, Equatable {
         case .service:
             let old = services[entry.key]
             services[entry.key] = entry.service
+            if entry.service?.externalAddresses.balanced.isEmpty == false {
+                balanced.insert(entry.key)
+            } else {
+                balanced.remove(entry.key)
+            }
             return old != entry.service
         case .pod:
             let isSelected = entry.pod.map { !$0.services.isEmpty && !$0.addresses.isEmpty } == true
@@ -76,6 +83,32 @@ package struct ServiceProxy: Sendable, Equatable {
         return ProxyRules(
             script: script.text, datagramTargets: DatagramTargets(ports),
             healthChecks: healthChecks(selected))
+    }
+
+    package var balancedAddresses: [BalancedAddress] {
+        // Only for those that need it, since it runs on the daemon's loop.
+        let local: Set<AssignmentKey> = balanced.filter {
+            services[$0]?.keepsExternalTraffic == true
+        }
+        var selected: Selection = [:]
+        if !local.isEmpty {
+            for (key, value) in pods {
+                guard let pod = value.pod else { continue }
+                for name in pod.services where local.contains(.service(key.namespace, name)) {
+                    selected[.service(key.namespace, name), default: []].append(pod)
+                }
+            }
+        }
+        return balanced.sorted().flatMap { key -> [BalancedAddress] in
+            guard let service = services[key], service.isProxied else { return [] }
+            let serving: [ServiceEndpoint] =
+                local.contains(key) ? endpoints(key, service, selected) : []
+            let best: [ServiceEndpoint] =
+                serving.contains(where: \.isReady) ? serving.filter(\.isReady) : serving
+            let nodes: Set<MachineName>? = local.contains(key) ? Set(best.compactMap(\.node)) : nil
+            return service.externalAddresses.balanced.compactMap { IPv4Address($0) }
+                .map { BalancedAddress($0, service: key, nodes: nodes) }
+        }
     }
 
     /// Pods by the Services that select them.

@@ -11,13 +11,13 @@ import Store
 ///
 /// Looked at when all faults are over: then it must become nil within a bounded time.
 package struct Convergence {
-    private let world: World
+    let world: World
 
     package init(_ world: World) { self.world = world }
 
     package func pending() -> String? {
         raft ?? mesh ?? virtualAddress ?? identities ?? stores ?? applications ?? clients
-            ?? storageKeys ?? largeRequests
+            ?? storageKeys ?? largeRequests ?? announcements(running)
     }
 
     private var largeRequests: String? {

@@ -30,7 +30,7 @@ enum TraceDigest {
         case .wake, .start, .snapshotSaved, .snapshotFailed, .snapshotWritten,
             .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable,
             .persistFailed, .call, .cancelled, .bootstrap, .kubelet, .usage, .signed,
-            .webhookAnswered, .extensionAnswered, .leave:
+            .webhookAnswered, .extensionAnswered, .subnets, .leave:
             break
         }
     }
@@ -79,6 +79,8 @@ enum TraceDigest {
         case .guardPods(let pods):
             for pod in pods { digest.mix(pod.uid) }
         case .podFenced(let pod): digest.mix(pod.name)
+        case .announceAddresses(let addresses):
+            for address in addresses { digest.mix(UInt64(address.number)) }
         case .holdVirtualAddress(let holds): digest.mix(holds ? 1 : 0)
         case .mark(let text): digest.mix(text)
         case .identityAnswered(let ticket, let error):

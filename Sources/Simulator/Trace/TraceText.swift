@@ -50,6 +50,7 @@ enum TraceText {
         case .identity(let ticket, let request): "identity \(ticket.number): \(brief(request))"
         case .certificateInstalled(let certificate): "certificate \(certificate.serial)"
         case .usage(let reports): "usage of \(reports.count) machines"
+        case .subnets(let subnets): "subnets \(subnets)"
         case .signed(let ticket, _): "signed \(ticket.number)"
         case .webhookAnswered(let ticket, _, _): "webhook answered \(ticket.number)"
         case .extensionAnswered(_, let name, _): "server answered for \(name)"
@@ -118,6 +119,7 @@ enum TraceText {
         case .setRoutes(let routes): "\(routes.count) routes"
         case .setProxyRules(let proxy, _): "proxy rules, \(proxy.rules.script.utf8.count) B"
         case .setPolicyRules(let rules): "policy rules, \(rules.chains.count) chains"
+        case .announceAddresses(let addresses): "announces \(addresses)"
         case .holdVirtualAddress(let holds):
             holds ? "take the virtual address" : "give up the virtual address"
         case .zoneChanged: "zone"

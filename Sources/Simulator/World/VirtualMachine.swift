@@ -58,6 +58,8 @@ final class VirtualMachine {
     var guardArmedAt: Instant?
     /// Its daemon has taken `api.virtualAddress`.
     var holdsVirtualAddress = false
+    /// The LoadBalancer addresses that it answers ARP for.
+    var announced: [IPv4Address] = []
     /// What judges the connections of its Pods; the kernel keeps it until the power is cut.
     private(set) var policyRules = PolicyRules()
     /// How late the guard is.

@@ -75,6 +75,7 @@ extension World {
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
         case .setRoutes, .setProxyRules, .zoneChanged, .podFenced: break
+        case .announceAddresses(let addresses): machine.announced = addresses
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1
         }

@@ -49,6 +49,7 @@ extension World {
         if seeds.isEmpty, machine.number != 0 { seeds = [seed(machines[0])] }
         let ends = Dictionary(machine.guarded.map { ($0.uid, $0.end) }, uniquingKeysWith: min)
         give(.kubelet(.guardInherited(ends)), to: machine)
+        give(.subnets([IPv4Network("10.0.0.0/16")].compactMap { $0 }), to: machine)
         give(.start(seeds: seeds), to: machine)
         if machine.number == 0 { give(.bootstrap(firstDocuments), to: machine) }
         let ready = now + machine.random.span(from: .milliseconds(30), to: plan.runtime.bootMax)
@@ -96,6 +97,7 @@ extension World {
     private func stop(_ machine: VirtualMachine) {
         checkers.outages.noteTrouble(at: now)
         machine.holdsVirtualAddress = false
+        machine.announced = []
         machine.core = nil
         machine.trust = VirtualTrust()
         machine.front = VirtualFront()

@@ -37,6 +37,7 @@ package final class World {
     var lastIdentityTicket: UInt64 = 1 << 62
     /// Changes of authorities that no machine has agreed to yet.
     var rotationsWanted = 0
+    var hasAddressPool: Bool = false
     var hasRotated = false
     /// The operator has said that nobody is to be waited for.
     var isHurried = false

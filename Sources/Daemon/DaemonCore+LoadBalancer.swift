@@ -1,0 +1,40 @@
+import Base
+import Control
+import Gossip
+import JSON
+import Kubelet
+import Objects
+import Services
+
+/// Connects ``AddressAnnouncer`` to the other cores.
+extension DaemonCore {
+    /// Reads the pool, and whether this node's label excludes it.
+    mutating func reloadLoadBalancer() {
+        let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
+        let node: Node? = object(ObjectKey(.nodes, name: configuration.name.text)).map(Node.init)
+        let isOn: Bool = settings.isLoadBalancerEnabled && node?.isExcludedFromLoadBalancers != true
+        let pool: AddressPool = isOn ? settings.pool ?? announcer.pool : AddressPool()
+        guard pool != announcer.pool else { return }
+        announcer.pool = pool
+        reloadBalancedAddresses()
+    }
+
+    mutating func reloadBalancedAddresses() {
+        announcer.addresses = announcer.pool.isEmpty ? [] : services.balancedAddresses
+    }
+
+    mutating func reviewAnnouncements(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        announcer.canServe = routes.isLoaded && services.areServicesKnown && !isDeparting
+        guard let deadline = announcer.deadline, deadline <= now else { return }
+        let review: AddressAnnouncer.Review = announcer.review(at: now)
+        if let addresses = review.announcement { out.append(.announceAddresses(addresses)) }
+        publishTags(at: now)
+        guard leadership.isControlling else { return }
+        for balanced in review.unreachable {
+            warn(
+                about: balanced.service, "AddressNotAnnounced",
+                "no live node has an interface in the subnet of \(balanced.address); correct "
+                    + "loadBalancer.addresses in the configuration", at: now)
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import Base
+import Daemon
+import HostNetwork
+import HostSystem
+import Kubelet
+import NodeConfiguration
+import Objects
+
+/// Tells the cluster what it must know of the machine's network: the ports in use, the subnets, and
+/// the WireGuard key.
+actor NetworkWatch {
+    private let configuration: MachineConfiguration
+    private let shell: DaemonShell
+    private var ports: [TransportPort]?
+    private var subnets: [IPv4Network] = []
+    private var isKeyReported: Bool = false
+
+    private static let period: Duration = .seconds(5)
+
+    init(_ configuration: MachineConfiguration, _ shell: DaemonShell) {
+        self.configuration = configuration
+        self.shell = shell
+    }
+
+    func run() async {
+        while (try? await Task.sleep(for: Self.period)) != nil { await report() }
+    }
+
+    func report() async {
+        await reportEncryption()
+        await reportPorts()
+        let interfaces: [HostInterface] = HostInterface.all
+        shell.arp.update(interfaces)
+        // Without its rules, a node would drop what it attracts.
+        let found: [IPv4Network] =
+            shell.network.problems.isEmpty ? interfaces.flatMap(\.subnets) : []
+        if found != subnets { shell.deliver(.subnets(found)) }
+        subnets = found
+    }
+
+    /// A key is published once it works, and stays published when WireGuard fails later: peers then
+    /// lose packets instead of sending them in plain.
+    private func reportEncryption() async {
+        guard !isKeyReported else { return shell.network.restoreEncryption() }
+        var endpoint: WireGuardEndpoint?
+        if configuration.network.isEncrypted {
+            endpoint = await shell.network.startEncryption()
+            guard endpoint != nil else { return }
+        }
+        shell.deliver(.kubelet(.nodeAnnotation(Node.wireGuardAnnotation, endpoint?.description)))
+        isKeyReported = true
+    }
+
+    private func reportPorts() async {
+        guard let listening = IPv4Address(configuration.address).map(ListeningPorts.init),
+            var found = try? await onBlockingThread({ listening.read() })
+        else { return }
+        let wireGuard: TransportPort = TransportPort(
+            UInt16(configuration.network.wireGuardPort), "UDP")
+        if configuration.network.isEncrypted, !found.contains(wireGuard) { found.append(wireGuard) }
+        guard found != ports else { return }
+        ports = found
+        let text: String = found.map(\.description).joined(separator: ",")
+        shell.deliver(.kubelet(.nodeAnnotation(Node.listeningPortsAnnotation, text)))
+    }
+}

@@ -1,0 +1,126 @@
+import Foundation
+import Testing
+
+extension JourneyTests {
+    /// The host is the client outside the cluster.
+    @Suite(.serialized, .running(.balanced)) struct LoadBalancers {
+        let cluster = Cluster.balanced
+
+        private func service(_ name: String, port: Int, _ fields: String = "") -> String {
+            """
+            apiVersion: v1
+            kind: Service
+            metadata: {name: \(name)}
+            spec:
+              type: LoadBalancer
+              selector: {app: probe}
+              ports: [{port: \(port), targetPort: 8080}]
+              \(fields)
+            """
+        }
+
+        /// Starts Traefik and the example, with a certificate that curl is given as its CA.
+        private func deployIngress() async throws {
+            try await cluster.perform("ingress")
+            try await cluster.applyExample("ingress")
+            let made = try await Command(
+                arguments: [
+                    "sh", "-ec",
+                    """
+                    cd \(cluster.folder)/work
+                    kubectl get secret hello-tls && exit
+                    openssl req -x509 -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt \
+                        -subj /CN=hello.example.com -addext subjectAltName=DNS:hello.example.com
+                    kubectl create secret tls hello-tls --cert tls.crt --key tls.key
+                    """,
+                ], environment: cluster.environment
+            ).run()
+            try #require(made.succeeded, "\(made)")
+        }
+
+        private func fetchIngress(at address: String) async throws {
+            for (scheme, port) in [("http", 80), ("https", 443)] {
+                try await cluster.fetch(
+                    "--cacert", "\(cluster.folder)/work/tls.crt", "--resolve",
+                    "hello.example.com:\(port):\(address)", "\(scheme)://hello.example.com",
+                    expecting: "hello-")
+            }
+        }
+
+        private func setPool() async throws {
+            let network = cluster.networks[0]
+            try await cluster.configure(
+                "machine-2", adding: "loadBalancer: {addresses: [\(network).50-\(network).52]}")
+        }
+
+        @Test func `a new cluster serves Services and Ingresses on its nodes`() async throws {
+            _ = try await cluster.deployProbes()
+            try await cluster.apply(service("first", port: 8000))
+            let nodes = cluster.names.map(cluster.address)
+            #expect(try await cluster.addresses(of: "service/first", count: 3) == nodes)
+            for node in nodes { try await cluster.fetch("\(node):8000", expecting: "machine-") }
+            try await cluster.apply(service("second", port: 8000))
+            try await cluster.waitForEvent("PortConflict", saying: "by Service default/first")
+            try await cluster.apply(service("api", port: 6443))
+            try await cluster.waitForEvent("PortConflict", saying: "6443/TCP is in use by a host")
+            try await cluster.kubectl("delete", "service", "first", "second", "api")
+
+            try await deployIngress()
+            #expect(try await cluster.addresses(of: "ingress/hello", count: 3) == nodes)
+            for node in nodes { try await fetchIngress(at: node) }
+        }
+
+        @Test func `an address of the pool outlives its holder, and a partition`() async throws {
+            try await deployIngress()
+            try await setPool()
+            let address = try await cluster.addresses(of: "ingress/hello", count: 1)[0]
+            try await fetchIngress(at: address)
+            let holder = try await cluster.holder(of: address)
+            try await cluster.perform("kill", holder)
+            try await fetchIngress(at: address)
+            #expect(try await cluster.holder(of: address) != holder)
+            try await cluster.settle()
+
+            try await cluster.perform("partition", try await cluster.holder(of: address))
+            try await eventually("both sides announce") {
+                try await cluster.announcers(of: address).count == 2
+            }
+            try await cluster.perform("heal")
+            try await cluster.waitUntilAllReady()
+            #expect(try await cluster.holder(of: address) == holder)
+            try await fetchIngress(at: address)
+        }
+
+        @Test func `the pool honours requests and the Local policy, also without a quorum`()
+            async throws
+        {
+            try await cluster.settle()
+            try await deployIngress()
+            try await setPool()
+            _ = try await cluster.deployProbes()
+            let (any, local) = ("\(cluster.networks[0]).52", "\(cluster.networks[0]).51")
+            _ = try await cluster.addresses(of: "ingress/hello", count: 1)
+            try await cluster.apply(service("any", port: 80, "loadBalancerIP: \(any)"))
+            try await cluster.apply(
+                service("local", port: 80, "externalTrafficPolicy: Local")
+                    .replacing("app: probe", with: "chosen: here"))
+            #expect(try await cluster.addresses(of: "service/any", count: 1) == [any])
+            #expect(try await cluster.addresses(of: "service/local", count: 1) == [local])
+            try await cluster.apply(service("late", port: 80))
+            try await cluster.waitForEvent("PoolExhausted", saying: "loadBalancer.addresses")
+            for number in [1, 3] {
+                try await cluster.kubectl("label", "pods", "--all", "chosen-")
+                try await cluster.kubectl("label", "pod", "probe-\(number)", "chosen=here")
+                try await cluster.fetch(local, expecting: "machine-\(number)")
+                #expect(try await cluster.holder(of: local) == "machine-\(number)")
+            }
+
+            let holder = try await cluster.holder(of: any)
+            let survivor = try #require(cluster.names.first { $0 != holder })
+            let third = try #require(cluster.names.first { $0 != holder && $0 != survivor })
+            let killed = try await cluster.script("kill", holder, third)
+            #expect(killed.succeeded, "\(killed)")
+            try await cluster.fetch(any, expecting: survivor)
+        }
+    }
+}
