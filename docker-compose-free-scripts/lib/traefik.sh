@@ -27,6 +27,8 @@ make_traefik() {
     rm "$tree/package"
     # Every node keeps the image twice, packed and unpacked.
     strip "$tree/usr/local/bin/traefik"
+    # It needs no library, but as a position-independent program it needs the loader.
+    (cd / && cp --parents --dereference lib64/ld-linux-x86-64.so.2 "$tree")
     pack_image "docker.io/library/traefik:v$traefik_version" "$tree" \
         '"Env": ["PATH=/usr/local/bin"], "Cmd": ["traefik"]'
     remove_tree "$tree"
