@@ -148,6 +148,8 @@ extension ControllerName {
         case .volumes: VolumeController.self
         case .storageProtection: StorageProtectionController.self
         case .scheduler: Scheduler.self
+        case .detach: DetachController.self
+        case .attach: AttachController.self
         case .mobility: MobilityController.self
         case .endpoints: EndpointsController.self
         case .endpointMirrors: EndpointMirrorController.self

@@ -213,7 +213,7 @@ package struct ControlCore: Sendable {
     private mutating func onContact(_ name: String, _ instant: Instant) {
         state.setContact(name, instant)
         guard isSynced else { return }
-        for controller in [ControllerName.nodeLifecycle, .podGarbage] {
+        for controller in [ControllerName.nodeLifecycle, .podGarbage, .detach] {
             enqueue(WorkItem(controller, .node(name)))
         }
     }
@@ -228,6 +228,7 @@ package struct ControlCore: Sendable {
     ) {
         guard state.setMachine(name, status, since: since), isSynced else { return }
         enqueue(WorkItem(.nodeLifecycle, .node(name)))
+        enqueue(WorkItem(.detach, .node(name)))
         enqueue(WorkItem(.bootstrap, ClusterState.wholeCluster))
         if status == .alive { enqueue(WorkItem(.nodeLeases, NodeLeaseController.lease(name))) }
         // What runs there counts differently now, for its Services above all.

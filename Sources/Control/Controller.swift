@@ -22,6 +22,8 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case volumes
     case storageProtection
     case scheduler
+    case detach
+    case attach
     case endpoints
     case endpointMirrors
     case mobility

@@ -1,8 +1,9 @@
 import JSON
 
-/// Whether a StatefulSet Pod can run on another node: the status of its condition
-/// `podmesh.io/Movable`. The node fences the Pod unless it is pinned, and the leader replaces it
-/// only when it is movable. A Pod without the condition counts as movable.
+/// Whether a StatefulSet Pod, or a replica with an exclusive CSI volume, can run on another node:
+/// the status of its condition `podmesh.io/Movable`. The node fences the Pod unless it is pinned,
+/// and the leader replaces it only when it is movable. Without the condition, a StatefulSet Pod
+/// counts as movable and any other as pinned.
 ///
 ///     movable ──leader──► pinned ──leader──► pending ──kubelet, once it fences──► movable
 ///
@@ -51,6 +52,19 @@ extension Pod {
     }
 
     package var isOfStatefulSet: Bool { metadata.controller?.kind == Resource.statefulSets.kind }
+
+    /// As far as the Pod itself tells: its PVCs need not exist yet.
+    package var mayNeedFencing: Bool {
+        guard metadata.controller?.keepsReplicas == true else { return isOfStatefulSet }
+        return volumes.contains { $0["persistentVolumeClaim"] != nil }
+    }
+}
+
+extension OwnerReference {
+    /// Whether the owner is a ReplicaSet or a ReplicationController.
+    package var keepsReplicas: Bool {
+        kind == Resource.replicaSets.kind || kind == Resource.replicationControllers.kind
+    }
 }
 
 extension Node {
@@ -59,6 +73,13 @@ extension Node {
 
     package var restartNotice: String? {
         json["metadata"]?["annotations"]?[Self.restartAnnotation]?.string
+    }
+
+    /// Set on a node with a watchdog, for which the leader waits ``Fencing/watchdogTimeout``.
+    package static let watchdogAnnotation: String = "podmesh.io/watchdog"
+
+    package var hasWatchdog: Bool {
+        json["metadata"]?["annotations"]?[Self.watchdogAnnotation] != nil
     }
 }
 

@@ -14,6 +14,12 @@ package struct Fencing: Sendable, Equatable {
     /// (``Node/restartNotice``).
     package static let restartGrace: Span = .seconds(30)
 
+    /// How long after the end of its lease a node with a watchdog may still have volumes mounted.
+    package static let watchdogTimeout: Span = .seconds(5)
+
+    /// Whether this machine has one; unlike the rest, this may differ between machines.
+    package var hasWatchdog: Bool = false
+
     package init() {}
 
     /// When the machine ends them, by its own clock. The span shrinks by the drift where it is
@@ -36,12 +42,13 @@ extension Pod {
     /// How long after the end of its machine's lease the Pod goes on there, until it is stopped and
     /// another one takes its name; nil for a Pod that is not fenced.
     ///
-    /// Only Pods of StatefulSets are, whose names must not be there twice, and only unless they are
-    /// pinned. One that tolerates for ever that its machine is unreachable is neither stopped nor
-    /// replaced. Of several tolerations the longest counts: they can only be added to, and a
-    /// machine that is cut off does not hear of it.
+    /// Only Pods of StatefulSets are, whose names must not be there twice, and those to which the
+    /// leader has given a ``Mobility``; and only unless they are pinned. One that tolerates for
+    /// ever that its machine is unreachable is neither stopped nor replaced. Of several tolerations
+    /// the longest counts: they can only be added to, and a machine that is cut off does not hear
+    /// of it.
     package var fencedAfter: Span? {
-        guard isOfStatefulSet, mobility != .pinned else { return nil }
+        guard mobility.map({ $0 != .pinned }) ?? isOfStatefulSet else { return nil }
         var longest: Int64 = 0
         for toleration in tolerations where toleration.tolerates(Self.unreachable) {
             guard let seconds = toleration.tolerationSeconds else { return nil }

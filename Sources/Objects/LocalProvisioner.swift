@@ -5,8 +5,17 @@ package import JSON
 package enum LocalProvisioner {
     package static let name = "podmesh.io/local"
     package static let provisionedBy = "pv.kubernetes.io/provisioned-by"
-    /// Every volume is a folder in here, named as the PersistentVolume.
+    /// Unless the node names another, every volume is a folder in here, named as the
+    /// PersistentVolume.
     package static let root = "/var/lib/podmesh/volumes"
+    /// On a Node: where it creates volumes.
+    package static let directoryAnnotation: String = "podmesh.io/local-directory"
+    /// What the names of the PersistentVolumes begin with.
+    package static let volumePrefix: String = "pvc-"
+
+    package static func directory(of node: Node) -> String {
+        node.json["metadata"]?["annotations"]?[directoryAnnotation]?.string ?? root
+    }
 
     /// Whether the PersistentVolume is this provisioner's, and its path where it belongs.
     package static func isOwn(_ volume: JSON) -> Bool {

@@ -26,6 +26,18 @@ package struct VolumeAttachment: KubernetesObject {
         return "csi-" + digest.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
+    /// The same of a volume as a Node lists it; nil for one that is no CSI volume.
+    package static func name(ofVolume volume: String, node: String) -> String? {
+        guard volume.hasPrefix(Node.volumePrefix) else { return nil }
+        let parts: [Substring] = volume.dropFirst(Node.volumePrefix.count)
+            .split(separator: "^", maxSplits: 1)
+        guard parts.count == 2 else { return nil }
+        return name(driver: String(parts[0]), handle: String(parts[1]), node: node)
+    }
+
+    /// Whether its name has that form. Others are their creators' to delete.
+    package var hasDerivedName: Bool { name.hasPrefix("csi-") && name.utf8.count == 68 }
+
     package var driver: String { json["spec"]?["attacher"]?.string ?? "" }
     package var nodeName: String { json["spec"]?["nodeName"]?.string ?? "" }
     package var persistentVolumeName: String? {
@@ -41,9 +53,11 @@ package struct VolumeAttachment: KubernetesObject {
 }
 
 extension Node {
+    fileprivate static let volumePrefix: String = "kubernetes.io/csi/"
+
     /// How `status.volumesAttached` and `status.volumesInUse` name a CSI volume.
     package static func volumeName(driver: String, handle: String) -> String {
-        "kubernetes.io/csi/\(driver)^\(handle)"
+        "\(volumePrefix)\(driver)^\(handle)"
     }
 
     /// The volumes that the leader has had attached, and that the kubelet may mount.

@@ -91,19 +91,9 @@ package enum BootstrapController: Controller {
         guard state.record(ObjectKey(.storageClasses, name: storageClassName)) == nil else {
             return
         }
-        result.propose(
-            .create(
-                .storageClasses,
-                [
-                    "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
-                    "metadata": [
-                        "name": .string(storageClassName),
-                        "annotations": [ClassRecord.isDefault: "true"],
-                    ],
-                    "provisioner": .string(LocalProvisioner.name), "reclaimPolicy": "Delete",
-                    "volumeBindingMode": "WaitForFirstConsumer",
-                ]),
-            why: "every cluster has it")
+        var document: JSON = DefaultClasses.localStorage(storageClassName)
+        document[path: ["metadata", "annotations", ClassRecord.isDefault]] = "true"
+        result.propose(.create(.storageClasses, document), why: "every cluster has it")
     }
 
     private static func metadata(_ labels: JSON) -> JSON {

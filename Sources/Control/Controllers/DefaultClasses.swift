@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// Classes and networks that every cluster has from its start.
 enum DefaultClasses {
@@ -23,6 +24,15 @@ enum DefaultClasses {
                 "finalizers": [.string(ServiceAddressController.blockFinalizer)],
             ],
             "spec": ["cidrs": [.string(network.description)]],
+        ]
+    }
+
+    /// A StorageClass of the built-in provisioner.
+    static func localStorage(_ name: String) -> JSON {
+        [
+            "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
+            "metadata": ["name": .string(name)], "provisioner": .string(LocalProvisioner.name),
+            "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer",
         ]
     }
 

@@ -154,6 +154,11 @@ extension NodeLifecycleController {
         let taints = state.effectiveTaints(of: node).filter { $0.effect == "NoExecute" }
         guard !taints.isEmpty || state.isMachineAway(node.name) else { return }
         for pod in state.pods(onNode: node.name) {
+            if !pod.isFinished, state.isMachineLost(node.name),
+                let event = state.strandedVolumeEvent(for: pod, component: component)
+            {
+                result.events.append(event)
+            }
             guard let eviction = Eviction(of: pod, from: node, taints, in: state, context) else {
                 continue
             }

@@ -66,7 +66,7 @@ package enum PodGarbageController: Controller {
     ) {
         var grace: Int64? = 0
         let isNodeAlive = pod.nodeName.map(state.isMachineAlive) ?? false
-        if state.isFenced(pod) || (state.isNumbered(pod) && isNodeAlive) {
+        if state.isFenced(pod) || (isNodeAlive && state.mustStopBeforeRemoval(pod)) {
             let wait = state.fenceTime(of: pod, context)
             if let wait, wait > .zero { return result.requeue(after: wait) }
             if wait == nil {

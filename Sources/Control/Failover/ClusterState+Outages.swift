@@ -30,9 +30,7 @@ extension ClusterState {
         guard !isNumbered(pod), deployment?.spec["strategy"]?["type"]?.string != "Recreate" else {
             return false
         }
-        return lastingClaims(of: pod).allSatisfy { claim in
-            claim.accessModes.contains { $0 == "ReadWriteMany" || $0 == "ReadOnlyMany" }
-        }
+        return lastingClaims(of: pod).allSatisfy { AccessModes.areShared($0.accessModes) }
     }
 
     /// The PVCs that a successor of the Pod would use, too.

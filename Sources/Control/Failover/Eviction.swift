@@ -78,8 +78,8 @@ extension Eviction {
             self.init(pod: pod, kind: .fenced, wait: wait)
             return
         }
-        // A StatefulSet Pod that is not fenced keeps its name until its kubelet has stopped it.
-        let isForced = isOutOfService || (isLost && !state.isNumbered(pod))
+        // A Pod that is not fenced keeps its name and volumes until its kubelet has stopped it.
+        let isForced = isOutOfService || (isLost && !state.mustStopBeforeRemoval(pod))
         guard isForced || !pod.isBeingDeleted else { return nil }
         var wait = taints.compactMap { Self.wait(of: pod, for: $0, on: node, in: state, context) }
             .min()

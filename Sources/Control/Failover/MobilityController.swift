@@ -2,9 +2,9 @@ import Base
 import JSON
 package import Objects
 
-/// Keeps the condition `podmesh.io/Movable` of StatefulSet Pods (``Mobility``), which decides
-/// whether they are fenced. It does not change while the Pod's node is away and could not learn
-/// of it.
+/// Keeps the condition `podmesh.io/Movable` (``Mobility``) of StatefulSet Pods and of replicas with
+/// an exclusive CSI volume, which decides whether they are fenced. It does not change while the
+/// Pod's node is away and could not learn of it.
 package enum MobilityController: Controller {
     /// How often a Pod is checked whose mobility depends on Pods outside its StatefulSet.
     private static let recheckPeriod: Span = .seconds(30)
@@ -17,7 +17,7 @@ package enum MobilityController: Controller {
             let pod = state.pod(change.key)
             guard let known = pod ?? change.oldPod, known.nodeName != nil else { return [] }
             guard let set = change.record?.controller, set.kind == Resource.statefulSets.kind else {
-                return known.mobility == nil ? [] : [change.key]
+                return known.mobility == nil && known.claims.isEmpty ? [] : [change.key]
             }
             let hasMoved = change.old != nil && change.oldPod?.nodeName != pod?.nodeName
             guard hasMoved, Pinning.dependsOnOtherPods(known) else { return [change.key] }
@@ -28,8 +28,12 @@ package enum MobilityController: Controller {
             {
                 return []
             }
-            return state.records(.statefulSets).flatMap { state.pods(controlledBy: $0.uid) }
-                .map(\.key)
+            return subjects(in: state)
+        case .csiNodes:
+            func drivers(_ record: ObjectRecord?) -> [String] {
+                CSINode(record?.json ?? [:]).drivers.map(\.name)
+            }
+            return drivers(change.old) == drivers(change.new) ? [] : subjects(in: state)
         case .persistentVolumes:
             let claim = change.record.flatMap { VolumeRecord($0).claim }
             return claim.map { state.pods(using: $0).map(\.key) } ?? []
@@ -38,23 +42,31 @@ package enum MobilityController: Controller {
         }
     }
 
+    /// All Pods that may need the condition.
+    private static func subjects(in state: ClusterState) -> [ObjectKey] {
+        state.records(.statefulSets).flatMap { state.pods(controlledBy: $0.uid) }.map(\.key)
+            + state.csiVolumesByName.keys.flatMap(state.users(ofVolume:)).map(\.pod.key)
+    }
+
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let record = state.pod(key), state.isNumbered(record), state.isActive(record),
+        guard let record = state.pod(key), state.isActive(record),
+            state.isNumbered(record) || state.needsFencingForVolumes(record),
             let node = record.nodeName, state.isMachineAlive(node)
         else { return .nothing }
         let pod = record.withDocument
         var result = Reconciliation()
         if Pinning.dependsOnOtherPods(pod) { result.requeue(after: recheckPeriod) }
         let obstacle =
-            pod.pod.isOfStatefulSet
-            ? Pinning.obstacle(of: pod, in: state) : "no StatefulSet controls it"
+            pod.pod.isOfStatefulSet || state.needsFencingForVolumes(pod)
+            ? Pinning.obstacle(of: pod, in: state) : "no controller would replace it"
         let wanted: Mobility =
             switch pod.mobility {
             case _ where obstacle != nil: .pinned
             case .pinned, .pending: .pending
-            case .movable, nil: .movable
+            case .movable: .movable
+            case nil: pod.pod.isOfStatefulSet ? .movable : .pending
             }
         guard wanted != pod.mobility else { return result }
         result.propose(

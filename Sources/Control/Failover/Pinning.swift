@@ -26,6 +26,10 @@ enum Pinning {
             return nodes.count > 1
                 ? "no other node can reach its volumes" : "the cluster has no other node"
         }
+        let drivers: DriverRules = DriverRules(of: pod, in: state)
+        if isLeftWithout({ drivers.missingDriver(on: $0) == nil }) {
+            return "no other node has the CSI drivers of its volumes"
+        }
         if isLeftWithout({ NodeAffinity.allows(pod.pod, on: $0) }) {
             return "no other node matches its node selector or affinity"
         }

@@ -37,8 +37,12 @@ package enum Scheduler: Controller {
             // Terms of affinity may select them by their labels.
             guard let old = change.old, let new = change.new else { return [] }
             return old.labels != new.labels ? state.waitingPods : []
-        case .persistentVolumeClaims, .persistentVolumes, .storageClasses:
+        case .persistentVolumeClaims, .persistentVolumes, .storageClasses, .csiDrivers,
+            .csiStorageCapacities:
             return waitingPods(concernedBy: change, in: state)
+        case .volumeAttachments:
+            return change.new == nil ? waitingPods(concernedBy: change, in: state) : []
+        case .csiNodes: return state.waitingPods
         case .events:
             return change.new == nil ? waitingPod(of: change.key, in: state) : []
         default:
@@ -94,8 +98,19 @@ package enum Scheduler: Controller {
         let volumes = VolumeRules(of: pod, in: state)
         switch decide(pod, volumes, in: state) {
         case .node(let node):
-            guard volumes.open.isEmpty else { return volumes.choose(node, for: pod) }
+            guard volumes.open.isEmpty else {
+                return volumes.choose(node, for: pod, at: context.wall)
+            }
             var result = Reconciliation()
+            // Marked before it is bound, it is fenced from its start, and can leave a node that
+            // dies before it could confirm anything.
+            if pod.mobility == nil, state.needsFencingForVolumes(pod) {
+                result.propose(
+                    Mobility.movable.write(on: pod.pod, at: context.wall.rfc3339),
+                    why: "it has an exclusive volume")
+                result.requeue(after: .zero)
+                return result
+            }
             result.propose(
                 .bind(key, uid: pod.uid, node: node), why: "best score of the feasible Nodes",
                 event: event(
@@ -156,7 +171,11 @@ package enum Scheduler: Controller {
         }
         explain.add(
             "node(s) didn't satisfy plugin(s) [NodeAffinity]", nodes: nodes.count - named.count)
-        for chosen in [volumes.chosenNode, pod.nominatedNode].compactMap({ $0 })
+        var nominated: String? = pod.nominatedNode
+        if let rejected = nominated, volumes.open.contains(where: Reselection.isRequested) {
+            nominated = Reselection.node(after: rejected, among: feasible)
+        }
+        for chosen in [volumes.chosenNode, nominated].compactMap({ $0 })
         where feasible.contains(where: { $0.name == chosen }) {
             return .node(chosen)
         }
@@ -197,6 +216,9 @@ package enum Scheduler: Controller {
             event(
                 about: pod, isWarning: true, "FailedScheduling", action: "Scheduling", message)
         ]
+        if let stranded = state.strandedVolumeEvent(for: pod, component: name) {
+            result.events.append(stranded)
+        }
         // Making room for the Pod is more than a report.
         result.isReport = nominated == pod.nominatedNode
         if case .made(let preemption) = room {

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -15,15 +16,25 @@ struct VolumeRules {
     private let pod: ObjectKey
     /// Other Pods with claims that are for one Pod at a time (`VolumeRestrictions`).
     private var holders: Set<ObjectKey> = []
+    private let drivers: DriverRules
+    /// For the open claims whose drivers report their capacity.
+    private var capacities: [ObjectKey: CapacityRule] = [:]
+    /// A Pod on a silent node that may still write to one of the exclusive volumes.
+    private var writer: PodRecord?
 
     init(of pod: PodRecord, in state: ClusterState) {
         self.state = state
         self.pod = pod.key
+        drivers = DriverRules(of: pod, in: state)
         for key in pod.claims where refusal == nil { refusal = fault(of: key, pod) }
         guard refusal == nil else { return }
         for key in pod.claims {
             if let claim = state.claim(key) { take(claim, pod) }
         }
+        // No VolumeAttachment stands in the way where the driver needs none.
+        writer = state.exclusiveVolumes(of: pod).flatMap { state.users(ofVolume: $0.name) }
+            .map(\.pod).first { $0.nodeName.map(state.isMachineAway) ?? false }
+        for claim in open { capacities[claim.key] = CapacityRule(for: claim, in: state) }
         open.sort { ($0.request, $0.key) < ($1.request, $1.key) }
         guard !open.isEmpty else { return }
         free = state.volumes(for: nil).sorted { ($0.capacity, $0.key) < ($1.capacity, $1.key) }
@@ -81,33 +92,47 @@ struct VolumeRules {
                 + "access mode already in-use by another pod"
             return [Explain.Refusal(reason, isResolvable: true)]
         }
+        if let reason = drivers.refusal(of: node) {
+            return [Explain.Refusal(reason, isResolvable: false)]
+        }
         var reasons: [String] = []
         if !bound.allSatisfy({ $0.isReachable(from: node) }) {
             reasons.append("node(s) didn't match PersistentVolume's node affinity")
         }
-        if !canBind(on: node) {
-            reasons.append("node(s) didn't find available persistent volumes to bind")
-        }
+        if let reason = bindingRefusal(of: node) { reasons.append(reason) }
         if reasons.isEmpty, !bound.allSatisfy({ $0.isInZone(of: node) }) {
             reasons.append("node(s) had no available volume zone")
+        }
+        if reasons.isEmpty, let home = writer?.nodeName, home != node.name {
+            reasons.append(
+                "node(s) must wait for a Pod on unreachable node \(home) that may still write to "
+                    + "the ReadWriteOnce volume")
         }
         return reasons.map { Explain.Refusal($0, isResolvable: false) }
     }
 
-    /// Whether every claim finds a volume of its own, or one can be made.
-    private func canBind(on node: NodeRecord) -> Bool {
+    /// Nil when every claim finds a volume of its own, or one can be made.
+    private func bindingRefusal(of node: NodeRecord) -> String? {
+        let noVolume: String = "node(s) didn't find available persistent volumes to bind"
         var near = free.filter { $0.isReachable(from: node) }
         leaveOthersTheirs(on: node, &near)
-        return open.allSatisfy { claim in
+        for claim in open {
             // One that is being bound is for one Node only.
-            if let volume = state.volume(of: claim) { return volume.isReachable(from: node) }
-            if let index = near.firstIndex(where: { $0.satisfies(claim) }) {
+            if let volume = state.volume(of: claim) {
+                guard volume.isReachable(from: node) else { return noVolume }
+            } else if let index = near.firstIndex(where: { $0.satisfies(claim) }) {
                 near.remove(at: index)
-                return true
+            } else {
+                guard let storage = ClassRecord.of(claim, in: state), storage.makesVolumes,
+                    storage.allows(node)
+                else { return noVolume }
+                // The capacity of the selected node may have shrunk by this very volume.
+                if claim.selectedNode != node.name, capacities[claim.key]?.allows(node) == false {
+                    return "node(s) did not have enough free storage"
+                }
             }
-            let storage = ClassRecord.of(claim, in: state)
-            return storage.map { $0.makesVolumes && $0.allows(node) } ?? false
         }
+        return nil
     }
 
     /// Takes away the volumes that other Pods are about to get on the Node. Two that share out too
@@ -129,18 +154,24 @@ struct VolumeRules {
 
     /// Names the Node to the claims that wait for it; the Pod is bound once they are. Until then
     /// the Node keeps room for it.
-    func choose(_ node: String, for pod: PodRecord) -> Reconciliation {
+    func choose(_ node: String, for pod: PodRecord, at wall: WallTime) -> Reconciliation {
         var result = Reconciliation.refused("waits for its volumes")
+        if let wait = Reselection.wait(of: open, at: wall) {
+            result.requeue(after: wait)
+            return result
+        }
         if pod.nominatedNode != node {
             result.propose(
                 .patchStatus(pod.key, uid: pod.uid, ["nominatedNodeName": .string(node)]),
                 why: "its volumes are to be there")
         }
         for claim in open where claim.selectedNode != node {
+            var annotations: JSON = [ClaimRecord.selectedNode: .string(node)]
+            if Reselection.isRequested(by: claim) {
+                annotations[Reselection.annotation] = .string(wall.rfc3339)
+            }
             result.propose(
-                .patchMetadata(
-                    claim.key, uid: claim.uid,
-                    ["annotations": [ClaimRecord.selectedNode: .string(node)]]),
+                .patchMetadata(claim.key, uid: claim.uid, ["annotations": annotations]),
                 why: "a Pod that uses it is to run there")
         }
         return result
@@ -148,14 +179,16 @@ struct VolumeRules {
 }
 
 extension Scheduler {
-    /// Pods that wait and that a change of a claim, a volume or a class may concern.
+    /// Pods that wait and that a change of a claim or of what provides volumes may concern.
     static func waitingPods(
         concernedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
         var named: Set<ObjectKey>?
         if change.key.resource == .persistentVolumeClaims {
             named = [change.key]
-        } else if let claim = change.record.flatMap({ VolumeRecord($0).claim }) {
+        } else if change.key.resource == .persistentVolumes,
+            let claim = change.record.flatMap({ VolumeRecord($0).claim })
+        {
             named = [claim]
         }
         return state.waitingPods.filter { key in

@@ -26,6 +26,9 @@ package struct ClusterState: Sendable {
     private var podsByClaim: [ObjectKey: Set<ObjectKey>] = [:]
     /// PersistentVolumes by the claim that they are for; those that are free under nil.
     private var volumesByClaim: [ObjectKey?: Set<ObjectKey>] = [:]
+    /// PersistentVolumes by ``CSIVolume/name``.
+    private(set) var csiVolumesByName: [String: Set<ObjectKey>] = [:]
+    private(set) var attachmentsByNode: [String: Set<ObjectKey>] = [:]
     /// Claims that are not bound yet.
     private var unbound: Set<ObjectKey> = []
     private var keysByOwner: [String: Set<ObjectKey>] = [:]
@@ -350,6 +353,11 @@ extension ClusterState {
         case .nodes: nodes[key.name] = NodeRecord(record)
         case .persistentVolumes:
             volumesByClaim[VolumeRecord(record).claim, default: []].insert(key)
+            if let volume = CSIVolume(VolumeRecord(record)) {
+                csiVolumesByName[volume.name, default: []].insert(key)
+            }
+        case .volumeAttachments:
+            attachmentsByNode[VolumeAttachment(record.json).nodeName, default: []].insert(key)
         case .persistentVolumeClaims where !ClaimRecord(record).isBound: unbound.insert(key)
         case .customResourceDefinitions:
             let definition = DefinitionRecord(key, object.json)
@@ -404,6 +412,11 @@ extension ClusterState {
         case .services: exposedServices.remove(key)
         case .persistentVolumes:
             Self.remove(key, from: &volumesByClaim, at: VolumeRecord(record).claim)
+            if let volume = CSIVolume(VolumeRecord(record)) {
+                Self.remove(key, from: &csiVolumesByName, at: volume.name)
+            }
+        case .volumeAttachments:
+            Self.remove(key, from: &attachmentsByNode, at: VolumeAttachment(record.json).nodeName)
         case .persistentVolumeClaims: unbound.remove(key)
         case .customResourceDefinitions:
             definitions[CustomResource.names(ofDefinition: key.name).group]?[key.name] = nil

@@ -20,6 +20,9 @@ package struct NodeRecord: Sendable, Equatable {
     let images: [String: Int64]
     /// Its daemon has announced a restart, which extends the leases of its Pods.
     let isRestarting: Bool
+    let hasWatchdog: Bool
+    /// Where it creates local volumes.
+    let localDirectory: String
 
     /// What Kubernetes' kubelet allows unless told otherwise.
     private static let podsMaxDefault: Int64 = 110
@@ -30,6 +33,8 @@ package struct NodeRecord: Sendable, Equatable {
         labels = record.labels
         taints = node.taints
         isRestarting = node.restartNotice != nil
+        hasWatchdog = node.hasWatchdog
+        localDirectory = LocalProvisioner.directory(of: node)
         isUnschedulable = node.isUnschedulable
         let quantities = node.allocatable
         allocatable = ResourceVector(quantities)

@@ -23,7 +23,8 @@ package final class ObjectRecord: Sendable {
         .namespaces, .nodes, .services, .endpoints, .endpointSlices, .deployments, .replicaSets,
         .clusterRoles, .resourceQuotas, .persistentVolumes, .persistentVolumeClaims,
         .storageClasses, .podDisruptionBudgets, .horizontalPodAutoscalers, .statefulSets,
-        .daemonSets, .controllerRevisions, .flowSchemas,
+        .daemonSets, .controllerRevisions, .flowSchemas, .csiDrivers, .csiNodes,
+        .csiStorageCapacities, .volumeAttachments,
     ]
 
     /// - Parameter sibling: finds another object of the first owner. What is equal in both is

@@ -19,7 +19,7 @@ extension ClaimController {
             ]
             return result
         }
-        let name = "pvc-\(claim.uid)"
+        let name = LocalProvisioner.volumePrefix + claim.uid
         result.propose(
             .create(.persistentVolumes, volume(name, for: claim, storage, on: node)),
             why: "the claim's class makes volumes on demand",
@@ -28,6 +28,18 @@ extension ClaimController {
             failureEvent: event(
                 claim, isWarning: true, "ProvisioningFailed",
                 "failed to provision volume with StorageClass \"\(storage.name)\""))
+        return result
+    }
+
+    /// The name of k3s' class. It is created only when a claim needs it, because its provisioner
+    /// cannot be changed by those who install a class of that name themselves.
+    static let aliasClassName: String = "local-path"
+
+    static func createAliasClass() -> Reconciliation {
+        var result: Reconciliation = Reconciliation()
+        result.propose(
+            .create(.storageClasses, DefaultClasses.localStorage(aliasClassName)),
+            why: "a claim names it")
         return result
     }
 
@@ -64,7 +76,7 @@ extension ClaimController {
                 "required": ["nodeSelectorTerms": [["matchExpressions": [expression]]]]
             ],
         ]
-        spec["local"] = ["path": .string("\(LocalProvisioner.root)/\(name)")]
+        spec["local"] = ["path": .string("\(node.localDirectory)/\(name)")]
         return [
             "apiVersion": "v1", "kind": "PersistentVolume",
             "metadata": [

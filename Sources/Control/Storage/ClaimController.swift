@@ -78,6 +78,8 @@ package enum ClaimController: Controller {
                 "phase": "Bound", "accessModes": .array(volume.accessModes.map { .string($0) }),
                 "capacity": volume.record.spec["capacity"] ?? [:],
             ]
+            // The kubelet grows the file system only of a claim that is smaller than its volume.
+            if let size = volume.sizeBeforeResize { status["capacity"]?["storage"] = .string(size) }
             if !volume.attributesClass.isEmpty {
                 status["currentVolumeAttributesClassName"] = .string(volume.attributesClass)
             }
@@ -178,6 +180,7 @@ package enum ClaimController: Controller {
         if claim.className == nil, let found = ClassRecord.chosenByDefault(in: state) {
             return adopt(claim, found)
         }
+        if claim.className == aliasClassName { return createAliasClass() }
         if let name = claim.className, !name.isEmpty {
             return refuse(claim, "storageclass.storage.k8s.io \"\(name)\" not found")
         }

@@ -103,6 +103,12 @@ struct VolumeRecord {
         (record.spec["capacity"]?["storage"]?.string).flatMap(Quantity.init) ?? .zero
     }
 
+    /// What external-resizer has noted on a volume whose file system is yet to grow.
+    var sizeBeforeResize: String? {
+        record.metadata.annotations["volume.alpha.kubernetes.io/pre-resize-capacity"]
+            .flatMap { Quantity($0) == nil ? nil : $0 }
+    }
+
     /// The claim that the volume is for; nil when it is free.
     var claim: ObjectKey? {
         guard let reference = record.spec["claimRef"], let name = reference["name"]?.string
