@@ -59,6 +59,7 @@ extension ControlHarness {
 
     mutating func addPod(_ name: String, on node: String? = nil, claim: String = "data") {
         var pod = SchedulerTests.pod(name, [:])
+        pod["metadata"]?["labels"] = [:]
         pod["spec"]?["volumes"] = Self.volumes(claim)
         pod["spec"]?["nodeName"] = node.map(JSON.string)
         must(.create(.pods, pod))

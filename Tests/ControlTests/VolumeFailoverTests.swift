@@ -44,12 +44,12 @@ import Testing
         try expectMove(after: .seconds(6))
     }
 
-    @Test(arguments: [(Node.watchdogAnnotation, 11), (Node.restartAnnotation, Int64(36))])
-    mutating func `a watchdog and a restart are waited for`(name: String, seconds: Int64) throws {
+    @Test(arguments: [(Node.watchdogAnnotation, 11), (Node.restartAnnotation, 36)])
+    mutating func `a watchdog and a restart are waited for`(name: String, seconds: Int) throws {
         try start()
         cluster.must(.patch(node, ["metadata": ["annotations": [name: "true"]]]))
         cluster.fail(home)
-        try expectMove(after: .seconds(seconds))
+        try expectMove(after: .seconds(Int64(seconds)))
     }
 
     @Test mutating func `a deleted Node may have had both`() throws {
