@@ -35,6 +35,8 @@ extension Evaluation {
                     + "'eviction' are allowed")
         case (.nodes, _):
             try restrictOwnNode(document, replacing: old, node, target)
+        case (.persistentVolumeClaims, "status"):
+            try restrictClaimStatus(document ?? [:], old ?? [:], node, target)
         case (.persistentVolumeClaims, _):
             throw refused(target, "may only update PVC status")
         case (.leases, _):
@@ -92,6 +94,7 @@ extension Evaluation {
         let audience = audiences.first ?? ""
         let isWanted = pod.volumes.flatMap { $0["projected"]?.list("sources") ?? [] }
             .contains { $0["serviceAccountToken"]?.text("audience") == audience }
+            || csiDrivers(of: pod).flatMap(\.tokenRequests).contains { $0.audience == audience }
         let right = Action(
             verb: "request-serviceaccounts-token-audience", group: "", resource: audience,
             namespace: target.namespace, name: target.name ?? "")
@@ -100,6 +103,36 @@ extension Evaluation {
             target,
             "audience \(quotedText(audience)) not found in pod spec volume, \(user.name) is not "
                 + "authorized to request tokens for this audience")
+    }
+
+    /// Of the Pod's inline volumes and of those behind its PVCs.
+    private func csiDrivers(of pod: Pod) -> [CSIDriver] {
+        let claimed: [JSON] = PodReferences(pod).names(of: "persistentvolumeclaims")
+            .compactMap { stored(.persistentVolumeClaims, namespace: pod.namespace, name: $0) }
+            .compactMap { $0.json["spec"]?["volumeName"]?.string }
+            .compactMap { stored(.persistentVolumes, name: $0)?.json["spec"] }
+        return (pod.volumes + claimed).compactMap { $0["csi"].map(CSIVolumeSource.init) }
+            .compactMap { stored(.csiDrivers, name: $0.driver) }.map { CSIDriver($0.json) }
+    }
+
+    /// A node reports how the expansion of a volume went, and nothing else.
+    private func restrictClaimStatus(
+        _ document: JSON, _ old: JSON, _ node: String, _ target: ResourceTarget
+    ) throws(StatusError) {
+        let own: [String] = [
+            "capacity", "conditions", "allocatedResources", "allocatedResourceStatuses",
+        ]
+        func rest(of claim: JSON) -> JSON {
+            var rest: JSON = claim
+            for name in own { rest["status"]?[name] = nil }
+            for name in ["resourceVersion", "managedFields"] { rest["metadata"]?[name] = nil }
+            return rest
+        }
+        guard rest(of: document) != rest(of: old) else { return }
+        throw refused(
+            target,
+            "node \(quotedText(node)) is not allowed to update fields other than "
+                + "status.quantity and status.conditions")
     }
 
     private func refused(_ target: ResourceTarget, _ why: String) -> StatusError {

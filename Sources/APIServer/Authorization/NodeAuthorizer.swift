@@ -30,6 +30,10 @@ struct NodeAuthorizer {
         switch (action.group, action.resource, action.subresource) {
         case ("", "persistentvolumeclaims", ""), ("", "serviceaccounts", ""):
             return action.verb == "get" ? related(node, to: action) : Self.onlyGet
+        case ("", "persistentvolumeclaims", "status"):
+            // NodeRestriction looks at which fields change.
+            return ["update", "patch"].contains(action.verb)
+                ? related(node, to: action) : .noOpinion("can only update or patch PVC status")
         case ("storage.k8s.io", "volumeattachments", ""):
             guard action.verb == "get" else { return Self.onlyGet }
             let attachment = snapshot[Resource.volumeAttachments.key(name: action.name)]
@@ -40,7 +44,8 @@ struct NodeAuthorizer {
                 return .noOpinion("can only read resources of this type")
             }
             guard !action.name.isEmpty else { return .noOpinion("No Object name found") }
-            return related(node, to: action)
+            let verdict = related(node, to: action)
+            return verdict != .allowed && isSecretOfVolume(action, node) ? .allowed : verdict
         case ("", "serviceaccounts", "token"):
             guard action.verb == "create" else {
                 return .noOpinion("can only create tokens for individual service accounts")
@@ -157,14 +162,33 @@ struct NodeAuthorizer {
     private func judgeVolume(_ action: Action, _ node: String) -> Verdict {
         guard action.verb == "get" else { return Self.onlyGet }
         let key = Resource.persistentVolumes.key(name: action.name)
-        guard let claim = snapshot[key]?.json["spec"]?["claimRef"] else {
-            return Self.unrelated(node)
-        }
+        return isUsed(snapshot[key]?.json, on: node) ? .allowed : Self.unrelated(node)
+    }
+
+    private func isUsed(_ volume: JSON?, on node: String) -> Bool {
+        guard let claim = volume?["spec"]?["claimRef"] else { return false }
         let name = claim.text("name")
-        let isFound = pods(on: node, in: claim.text("namespace")) { pod in
+        return pods(on: node, in: claim.text("namespace")) { pod in
             PodReferences(pod).names(of: "persistentvolumeclaims").contains(name)
         }
-        return isFound ? .allowed : Self.unrelated(node)
+    }
+
+    /// Whether a CSI volume in use on the node names the Secret for a call that nodes make. Those
+    /// for the driver's controller stay hidden.
+    private func isSecretOfVolume(_ action: Action, _ node: String) -> Bool {
+        guard action.resource == "secrets" else { return false }
+        let secret: ObjectKey = ObjectKey(.secrets, namespace: action.namespace, name: action.name)
+        var isFound: Bool = false
+        snapshot.forEach(in: .resource(group: "", resource: "persistentvolumes")) { _, document in
+            guard document.mentions(action.name) else { return true }
+            let volume: JSON = document.json
+            let source: CSIVolumeSource = CSIVolumeSource(volume["spec"]?["csi"] ?? [:])
+            isFound =
+                CSIVolumeSource.SecretUse.allCases.contains { source.secret(for: $0) == secret }
+                && isUsed(volume, on: node)
+            return !isFound
+        }
+        return isFound
     }
 
     /// Whether a Pod of the namespace that is bound to the Node satisfies a condition. Only the
