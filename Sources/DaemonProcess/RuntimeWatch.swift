@@ -6,7 +6,8 @@ import Kubelet
 import Logging
 import NodeConfiguration
 
-/// Tells the kubelet what the machine is, whether it can run Pods, and which containers exit.
+/// Tells the kubelet what the machine is, whether it can run Pods, which containers exit, and which
+/// CSI drivers it has.
 struct RuntimeWatch: Sendable {
     let configuration: MachineConfiguration
     let shell: DaemonShell
@@ -16,6 +17,7 @@ struct RuntimeWatch: Sendable {
     private static let readinessRetry: Duration = .milliseconds(50)
     /// How often the machine is examined again: its runtime or its resolver may have changed.
     private static let factsPeriod: Duration = .seconds(60)
+    private static let pluginPeriod: Duration = .seconds(1)
 
     /// What the kubelet has been told.
     private struct Reported {
@@ -25,6 +27,9 @@ struct RuntimeWatch: Sendable {
     }
 
     func watchReadiness() async {
+        // Before any Pod is admitted: it may need the directories, or have volumes mounted.
+        await recoverCSIVolumes()
+        async let _: Void = watchPlugins()
         var reported: Reported = Reported()
         var problems: [HostProblem] = []
         var nextExamination: ContinuousClock.Instant = .now
@@ -57,6 +62,30 @@ struct RuntimeWatch: Sendable {
                 shell.deliver(.kubelet(.containerExited(id: notice.id)))
             }
             try? await Task.sleep(for: Self.readinessRetry)
+        }
+    }
+
+    private func recoverCSIVolumes() async {
+        do {
+            let points: [CSIMountPoint] = try await onBlockingThread { CSIFiles().mountPoints() }
+            shell.deliver(.kubelet(.csiMountsFound(points)))
+            try await onBlockingThread { try CSIFiles().create() }
+        } catch {
+            shell.logger.error(
+                "CSI drivers will not start; make \(CSIMountPoint.root) writable: \(error)")
+        }
+    }
+
+    private func watchPlugins() async {
+        var reported: [String: String]?
+        while !Task.isCancelled {
+            if let sockets = try? await onBlockingThread({ CSIFiles().sockets() }),
+                sockets != reported
+            {
+                reported = sockets
+                shell.deliver(.kubelet(.pluginSockets(sockets)))
+            }
+            try? await Task.sleep(for: Self.pluginPeriod)
         }
     }
 

@@ -77,7 +77,8 @@ extension KubeletCore {
         guard ticket == usage.ticket else { return false }
         usage.ticket = nil
         usage.nextAt = now + limits.statisticsPeriod
-        guard case .success(.statistics(let statistics)) = result else { return true }
+        guard case .success(.statistics(var statistics)) = result else { return true }
+        statistics.claims.merge(csi.statistics) { first, _ in first }
         usage.previous = usage.newest
         usage.newest = statistics
         let shortages = Shortage.all(in: statistics, limits)

@@ -47,6 +47,7 @@ extension KubeletCore {
     /// adopted, and what nobody wants is ended.
     mutating func admitWaiting(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         guard knowsPods, let state = relist.last else { return }
+        csi.invalidate()
         let waiting = waitingPods
         waitingPods = [:]
         for key in waiting.keys.sorted() {
@@ -149,8 +150,12 @@ extension KubeletCore {
         turn.users = userRanges[uid]
         turn.imageAccess = imageAccess
         turn.usage = usage.newest?.pods[uid] ?? [:]
+        turn.csi = csi.supplies[uid] ?? CSISupply()
         let (stage, needs) = (pod.stage, pod.needs)
         body(&pod, &turn)
+        if !pod.needs.csiVolumes.isEmpty || csi.concerns(uid) {
+            csi.note(pod.csiDemand(turn), of: uid)
+        }
         if pod.reportFencing(&turn) { out.append(.podFenced(pod.key)) }
         if pod.stage != stage || pod.needs != needs { areNeedsStale = true }
         if pod.stage != stage || pod.resize.isWishNew { areResizesStale = true }
@@ -209,6 +214,7 @@ extension KubeletCore {
         wakeAt[pod.uid] = nil
         leaseEnds[pod.uid] = nil
         fences.forget(pod.uid)
+        csi.note(nil, of: pod.uid)
         userRanges.release(pod.uid)
         resizing.remove(pod.uid)
         areResizesStale = true
@@ -262,7 +268,9 @@ extension KubeletCore {
         if events.onWritten(ticket, result) { return }
         if node.onWritten(ticket, result, now: now) { return }
         if reclaimer.onWritten(ticket, result, now: now) { return }
-        guard let write = writes.removeValue(forKey: ticket) else { return }
+        guard let write = writes.removeValue(forKey: ticket) else {
+            return withCSI(now, &out) { $0.onWritten(ticket, result, &$1) }
+        }
         switch write {
         case .status(let uid):
             withPod(uid, now, &out) { $0.onStatusWritten(result, $1) }

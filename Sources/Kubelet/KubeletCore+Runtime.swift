@@ -88,7 +88,10 @@ extension KubeletCore {
             let message = "Failed to update Node Allocatable Limits: \(error.message)"
             return recordOnNode("FailedNodeAllocatableEnforcement", message, isWarning: true, now)
         }
-        guard let pending = operations.removeValue(forKey: ticket) else { return }
+        guard let pending = operations.removeValue(forKey: ticket) else {
+            let document: Node? = node.document
+            return withCSI(now, &out) { $0.onFinished(ticket, result, document, &$1) }
+        }
         if pending.operation == .runSandbox { startLimit.noteStart(at: now) }
         if pending.operation.changesRuntime { relist.touch(pending.uid) }
         withPod(pending.uid, now, &out) { $0.onFinished(pending.operation, result, &$1) }

@@ -30,8 +30,9 @@ extension KubeletCore {
         if !shutdown.isTurnOfCritical {
             let others = order.filter { pods[$0]?.isCritical == false }
             end(others, by: shutdown.othersDeadline, now, &out)
-            guard now >= shutdown.othersDeadline || !others.contains(where: isEnding)
-            else { return }
+            // CSI drivers are critical Pods as a rule, and must outlive their mounts.
+            let isBusy: Bool = others.contains(where: isEnding) || csi.isUnmounting
+            guard now >= shutdown.othersDeadline || !isBusy else { return }
             self.shutdown?.isTurnOfCritical = true
         }
         end(order, by: shutdown.deadline, now, &out)

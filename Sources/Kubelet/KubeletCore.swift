@@ -54,6 +54,7 @@ package struct KubeletCore: Sendable {
     var relist = RelistState()
     var node: NodeReporter
     var reclaimer: VolumeReclaimer
+    var csi: CSIVolumeManager = CSIVolumeManager()
     var rotation: LogRotation
     var events: EventRecorder
     private var eventNames = EventNames()
@@ -118,8 +119,12 @@ package struct KubeletCore: Sendable {
             onRuntimeReady(isReady, message, now, &out)
         case .contact(let contact):
             // It comes several times a second, and mostly concerns nobody.
-            guard fences.isRenewal(contact) else { return }
-            onRenewal(contact, now, &out)
+            let isAwaited: Bool = csi.onContact(contact, configuration.fencing, at: now)
+            if fences.isRenewal(contact) {
+                onRenewal(contact, now, &out)
+            } else if !isAwaited {
+                return
+            }
         case .guardInherited(let ends): fences.inherited = ends
         case .stopping: onStopping(now, &out)
         case .daemonStalled: startLimit.noteStall(at: now)
@@ -137,6 +142,11 @@ package struct KubeletCore: Sendable {
             if restart.withdrawal(from: node.document) != nil { fences.invalidate() }
             // A mirror belongs to its Node, so it waits for it.
             statics.isStale = true
+            csi.invalidate()
+        case .csiMountsFound(let points): csi.onMountsFound(points)
+        case .pluginSockets(let sockets):
+            csi.onSockets(sockets)
+            areNeedsStale = true
         case .finished(let ticket, let result): onFinished(ticket, result, now, &out)
         case .written(let ticket, let result): onWritten(ticket, result, now, &out)
         case .token(let ticket, let result): onToken(ticket, result, now, &out)
@@ -166,6 +176,7 @@ package struct KubeletCore: Sendable {
         consider(shutdownDeadline)
         consider(restart.deadline)
         consider(tiers.deadline)
+        consider(csi.deadline)
         return earliest
     }
 
@@ -197,6 +208,7 @@ package struct KubeletCore: Sendable {
             }
             sources.documents[key] = .some(json)
             changed.insert(key)
+            if key.resource == .csiNodes { csi.invalidate() }
         }
         for uid in order {
             guard let pod = pods[uid], pod.needs.documents.contains(where: changed.contains)
@@ -257,6 +269,7 @@ package struct KubeletCore: Sendable {
         tiers.advance(now, &tickets, into: &out)
         settleResizes(now, &out)
         settleRoom(now, &out)
+        advanceCSI(now, &out)
         advanceShutdown(now, &out)
         observeNeeds(&out)
         advanceRelist(now, &out)
@@ -281,7 +294,7 @@ package struct KubeletCore: Sendable {
     private mutating func observeNeeds(_ out: inout Outbox<KubeletEffect>) {
         guard areNeedsStale else { return }
         areNeedsStale = false
-        var documents: Set<ObjectKey> = []
+        var documents: Set<ObjectKey> = csi.registry.hasSockets ? [csiNodeKey] : []
         var namespaces: Set<String> = []
         for uid in order {
             guard let pod = pods[uid], pod.isInAPI, pod.stage == .active else { continue }

@@ -47,6 +47,12 @@ package enum KubeletInput: Sendable {
     /// This machine's own Node, nil when it does not exist; at first and at each change.
     case nodeChanged(JSON?)
 
+    /// Where earlier daemons have staged and published CSI volumes; before the runtime is ready.
+    case csiMountsFound([CSIMountPoint])
+    /// The sockets in `plugins_registry` by path, each with a text that changes when it is
+    /// replaced; at first and at each change.
+    case pluginSockets([String: String])
+
     /// The answer to a runtime request, or to ``KubeletEffect/configureNetwork(_:podCIDR:)``.
     case finished(Ticket, Result<RuntimeResponse, RuntimeError>)
     case written(Ticket, WriteResult)

@@ -271,7 +271,7 @@ import Testing
         ),
         (
             "BlockOfFolder", "volumeDevices",
-            "volume v has volumeMode Block, which only local volumes may have"
+            "volume v has volumeMode Block, which only local and CSI volumes may have"
         ),
     ])
     func `a device is not taken for a folder`(mode: String, field: String, message: String) {

@@ -22,6 +22,7 @@ final class World {
     var core: KubeletCore
     let configuration: KubeletConfiguration
     var runtime = FakeRuntime()
+    var driver = FakeDriver()
     /// What each daemon is told of the machine.
     var machine: MachineFacts = {
         var facts = MachineFacts(
@@ -112,6 +113,10 @@ final class World {
 
     /// Starts the daemon: what it tells a fresh kubelet.
     private func boot(hasRuntime: Bool = true) {
+        if let sockets = driver.sockets {
+            send(.csiMountsFound(Array(driver.records.values)))
+            send(.pluginSockets(sockets))
+        }
         if hasRuntime { send(.machine(machine)) }
         send(.runtimeReady(hasRuntime, message: hasRuntime ? "" : "container runtime is down"))
         if hasAPI { tellPods() }
@@ -134,6 +139,7 @@ final class World {
 
     func cutPower() {
         runtime.loseProcesses(wall)
+        driver.mounted = []
         pending = []
         guarded = []
         restartDaemon()
@@ -155,7 +161,7 @@ final class World {
             ["kind": .string(kind), "metadata": ["name": .string(name)], "data": data])
     }
 
-    func put(_ key: ObjectKey, _ json: JSON) { change(key, json) }
+    func put(_ key: ObjectKey, _ json: JSON?) { change(key, json) }
 
     func delete(_ name: String, grace: Int64 = 30) {
         let key = ObjectKey(.pods, namespace: "default", name: name)
@@ -345,6 +351,10 @@ final class World {
 
     private func perform(_ ticket: Ticket, _ request: RuntimeRequest) {
         requests += 1
+        if case .csi(let request) = request {
+            if let result = serve(request) { step(.finished(ticket, result)) }
+            return
+        }
         // A fault may come before or after the request took effect.
         var failure: RuntimeError?
         if let chance = faults?.chance, faults?.random.chance(chance) ?? false {
@@ -465,7 +475,10 @@ final class World {
             }
             change(key, nil)
             return .success(current)
-        case .update, .bind: return .failure(StatusError(.badRequest, "unexpected write"))
+        case .update(let resource, let json, _):
+            change(ObjectKey(resource, namespace: Pod(json).namespace, name: Pod(json).name), json)
+            return .success(json)
+        case .bind: return .failure(StatusError(.badRequest, "unexpected write"))
         }
     }
 

@@ -6,17 +6,22 @@ extension PodFiles {
     /// Unmounts what is mounted below the folder, innermost first, then removes it. Nothing is
     /// removed while a mount is left: it may be somebody's data.
     static func removePodDirectory(_ path: String, logDirectory: String?) throws {
-        for mountPoint in try mountPoints(below: path).reversed() {
-            guard umount2(mountPoint, 0) == 0 || umount2(mountPoint, Int32(MNT_DETACH)) == 0 else {
-                throw SystemError("unmount \(mountPoint)")
-            }
-        }
-        let left = try mountPoints(below: path)
-        guard left.isEmpty else { throw SystemError("unmount \(left[0])", errno: EBUSY) }
+        try unmount(below: path)
         try FileTree.remove(path)
         guard let logDirectory else { return }
         try LogLinks(besideFolderOf: logDirectory).removeAll(to: logDirectory)
         try FileTree.remove(logDirectory)
+    }
+
+    /// - Parameter mayDetach: whether a busy mount may be taken out of sight while it stays in use.
+    static func unmount(below path: String, mayDetach: Bool = true) throws {
+        for mountPoint in try mountPoints(below: path).reversed() {
+            guard umount2(mountPoint, 0) == 0
+                || (mayDetach && umount2(mountPoint, Int32(MNT_DETACH)) == 0)
+            else { throw SystemError("unmount \(mountPoint)") }
+        }
+        let left = try mountPoints(below: path)
+        guard left.isEmpty else { throw SystemError("unmount \(left[0])", errno: EBUSY) }
     }
 
     /// In the order they were mounted.

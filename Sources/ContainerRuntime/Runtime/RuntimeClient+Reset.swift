@@ -28,6 +28,7 @@ extension RuntimeClient {
             let log: String? = logs.first { $0.hasSuffix("_\(uid)") }.map { "\(logRoot)/\($0)" }
             try PodFiles.removePodDirectory("\(podRoot)/\(uid)", logDirectory: log)
         }
+        try CSIFiles().removeAll()
         _ = try removeCgroup(cgroup)
     }
 }

@@ -129,7 +129,7 @@ package final class RuntimeClient: Sendable {
             .build
         case .execSync(_, _, let timeout): timeout > longestCommand ? .wait : .command
         case .stopSandbox, .stopContainer, .signalContainer, .httpGet, .tcpConnect, .grpcHealth,
-            .prepare, .removePodDirectory, .mountImage, .configureCgroups:
+            .prepare, .removePodDirectory, .mountImage, .configureCgroups, .csi:
             .wait
         case .pullImage: .pull
         }
@@ -205,6 +205,8 @@ package final class RuntimeClient: Sendable {
             }
         case .readTail(let path, let limit):
             return .bytes(try await onBlockingThread { try PodFiles.tail(of: path, limit: limit) })
+        case .csi(let request):
+            return try await CSIClient(CSIFiles(), deadline: deadline).perform(request)
         }
         return .done
     }

@@ -19,10 +19,27 @@ extension Kubelet.RuntimeError {
     }
 
     private init(_ error: RPCError, of request: RuntimeRequest) {
-        let name = Self.goNames[error.code.rawValue] ?? "Unknown"
-        self.init(
-            Self.code(of: error, request),
-            "rpc error: code = \(name) desc = \(error.message)")
+        self.init(Self.code(of: error, request), Self.message(of: error))
+    }
+
+    /// The failure of a call to a CSI driver.
+    init(ofDriver error: RPCError) {
+        let code: Code =
+            switch error.code {
+            case .deadlineExceeded: .deadline
+            // After these the driver may still be at work.
+            case .unavailable, .cancelled, .aborted, .resourceExhausted: .unavailable
+            case .notFound: .notFound
+            case .invalidArgument, .outOfRange: .invalidArgument
+            case .failedPrecondition: .inUse
+            default: .other
+            }
+        self.init(code, Self.message(of: error))
+    }
+
+    private static func message(of error: RPCError) -> String {
+        let name = goNames[error.code.rawValue] ?? "Unknown"
+        return "rpc error: code = \(name) desc = \(error.message)"
     }
 
     private static func code(of error: RPCError, _ request: RuntimeRequest) -> Code {

@@ -251,7 +251,7 @@ extension PodLifecycle {
         guard stage == .active, case .held(let end) = turn.lease, sandbox.phase == .ready,
             let instance = container.instance,
             instance.phase == .created, instance.sandboxID == sandbox.id,
-            container.retry.isDue(turn.instant),
+            container.retry.isDue(turn.instant), areCSIVolumesReady(turn),
             !isInFlight(.inspect(container.name, id: instance.id))
         else { return }
         send(

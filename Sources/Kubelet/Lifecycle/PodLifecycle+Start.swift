@@ -47,6 +47,11 @@ extension PodLifecycle {
             advanceSandbox(&turn)
             return
         }
+        if turn.csi.isRevoked {
+            loseSandbox(&turn)
+            advanceSandbox(&turn)
+            return
+        }
         if let activeDeadline, activeDeadline <= turn.instant {
             let message = "Pod was active on the node longer than the specified deadline"
             turn.note("DeadlineExceeded", message)
@@ -219,7 +224,7 @@ extension PodLifecycle {
             removeSandbox(&turn)
         case .none:
             guard stage == .active, turn.lease.isHeld, turn.hasRoom, volumes.missing == nil,
-                turn.isNetworkReady || pod.usesHostNetwork
+                turn.isNetworkReady || pod.usesHostNetwork, areCSIVolumesReady(turn)
             else { break }
             if let fault = sandboxFault(turn) {
                 noteFailedSandbox(fault, &turn)
@@ -380,7 +385,7 @@ extension PodLifecycle {
     }
 
     private mutating func create(_ index: Int, _ image: ImageState, _ turn: inout PodTurn) {
-        guard sandbox.phase == .ready, volumes.prepared != nil,
+        guard sandbox.phase == .ready, volumes.prepared != nil, areCSIVolumesReady(turn),
             hasEnvironmentFiles(index, &turn), mountImages(of: containers[index], &turn)
         else { return }
         let container = containers[index]

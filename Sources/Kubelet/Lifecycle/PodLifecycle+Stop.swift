@@ -64,7 +64,7 @@ extension PodLifecycle {
         guard pod.isFinished, !volumes.isReleased, cleanup.isDue(turn.instant),
             // One that had ended before the daemon was started again may have left some.
             volumes.prepared != nil || sandbox.nextAttempt > 0 || report.isFrozen,
-            !isReadingMessage, !isInFlight(.prepareVolumes)
+            !isReadingMessage, !isInFlight(.prepareVolumes), !turn.csi.isHeld
         else { return }
         send(
             .releaseVolumes,
@@ -107,7 +107,8 @@ extension PodLifecycle {
         case .stopped:
             removeSandbox(&turn)
         case .none:
-            guard !isInFlight(.prepareVolumes), !isInFlight(.releaseVolumes) else { break }
+            guard !isInFlight(.prepareVolumes), !isInFlight(.releaseVolumes), !turn.csi.isHeld
+            else { break }
             guard isDirectoryRemoved else {
                 guard cleanup.isDue(turn.instant) else { break }
                 send(

@@ -7,6 +7,8 @@ struct PodNeeds: Sendable, Equatable {
     private(set) var documents: [ObjectKey] = []
     private(set) var serviceNamespaces: [String]
     private(set) var tokens: [TokenRequest] = []
+    /// By ``CSIMountPoint/name``.
+    private(set) var csiVolumes: [String] = []
 
     /// - Parameters:
     ///   - sources: what is known by now; a claim tells its PersistentVolume.
@@ -45,19 +47,36 @@ struct PodNeeds: Sendable, Equatable {
                 let claim = sources.document(.persistentVolumeClaims, pod.namespace, name)
                 if let bound = claim?["spec"]?["volumeName"]?.string, !bound.isEmpty {
                     keys.insert(ObjectKey(.persistentVolumes, name: bound))
+                    let found = sources.document(.persistentVolumes, "", bound)
+                    keys.formUnion(addCSI(found?["spec"]?["csi"], named: bound, pod, sources))
                 }
             }
+            keys.formUnion(addCSI(volume["csi"], named: volume["name"]?.string ?? "", pod, sources))
             add(.configMaps, volume["configMap"]?["name"]?.string)
             add(.secrets, volume["secret"]?["secretName"]?.string)
             for source in volume["projected"]?["sources"]?.array ?? [] {
                 add(.configMaps, source["configMap"]?["name"]?.string)
                 add(.secrets, source["secret"]?["name"]?.string)
                 guard let token = source["serviceAccountToken"] else { continue }
-                let request = Self.tokenRequest(token, pod)
-                if asked.insert(request).inserted { tokens.append(request) }
+                tokens.append(Self.tokenRequest(token, pod))
             }
         }
+        tokens = tokens.filter { asked.insert($0).inserted }
         documents = keys.sorted()
+    }
+
+    /// Notes a CSI volume and its driver's tokens; returns the documents that it needs.
+    private mutating func addCSI(
+        _ json: JSON?, named name: String, _ pod: Pod, _ sources: PodSources
+    ) -> [ObjectKey] {
+        guard let source = json.map(CSIVolumeSource.init) else { return [] }
+        csiVolumes.append(name)
+        let driver: JSON? = sources.document(.csiDrivers, "", source.driver)
+        tokens += CSIDriver(driver ?? [:]).tokenRequests(for: pod)
+        let attachment: ObjectKey = ObjectKey(
+            .volumeAttachments, name: source.attachmentName(for: pod))
+        return [ObjectKey(.csiDrivers, name: source.driver)] + source.secrets(for: pod)
+            + (source.handle.isEmpty ? [] : [attachment])
     }
 
     static func tokenRequest(_ source: JSON, _ pod: Pod) -> TokenRequest {

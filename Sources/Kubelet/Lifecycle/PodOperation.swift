@@ -102,6 +102,7 @@ struct PodTurn {
     var node: Node?
     /// The PersistentVolumes that other Pods here have mounted, with the group of the first.
     var heldVolumes: [String: Int64?] = [:]
+    var csi: CSISupply = CSISupply()
     /// Nobody else has to end before the Pod starts.
     var hasRoom = true
     /// What is set aside for the Pod's user namespace.

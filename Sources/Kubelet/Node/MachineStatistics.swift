@@ -15,8 +15,10 @@ package struct MachineStatistics: Sendable, Equatable {
         package var availableBytes: Int64 = 0
         package var inodes: Int64 = 0
         package var inodesFree: Int64 = 0
+        /// What a CSI driver says is used, which need not be all that is unavailable.
+        package var reportedUsedBytes: Int64?
 
-        package var usedBytes: Int64 { max(0, capacityBytes - availableBytes) }
+        package var usedBytes: Int64 { reportedUsedBytes ?? max(0, capacityBytes - availableBytes) }
         package var inodesUsed: Int64 { max(0, inodes - inodesFree) }
 
         package init() {}

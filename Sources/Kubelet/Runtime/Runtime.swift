@@ -83,6 +83,7 @@ package enum RuntimeRequest: Sendable, Equatable {
     case mountImage(reference: String, path: String)
     /// The last `limit` bytes of a file → `.bytes`; `.notFound` when there is none.
     case readTail(path: String, limit: Int)
+    indirect case csi(CSIRequest)
 
     /// After this time the shell gives up and answers ``RuntimeError/Code/deadline``.
     package var timeout: Span {
@@ -118,6 +119,8 @@ package enum RuntimeResponse: Sendable, Equatable {
     /// The name of the status that a gRPC health service answered, such as `SERVING`.
     case health(status: String)
     case bytes([UInt8])
+    indirect case plugin(CSIPlugin)
+    case fileSystem(MachineStatistics.FileSystem)
 }
 
 /// Why the runtime or the machine could not do it.
@@ -146,6 +149,8 @@ package struct RuntimeError: Error, Sendable, Equatable, CustomStringConvertible
         case connectionFailed
         /// The head of an answer came, and not all of its body (probes).
         case answerIncomplete
+        /// A CSI driver cannot do it while the volume is in use (gRPC FAILED_PRECONDITION).
+        case inUse
         /// Anything else (gRPC UNKNOWN, INTERNAL).
         case other
     }

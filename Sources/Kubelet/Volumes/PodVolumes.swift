@@ -135,6 +135,8 @@ struct PodVolumes {
         if let source = volume["nfs"] { return [nfs(source, location)] }
         // Mounted once the image is there.
         if volume["image"] != nil { return [] }
+        // Published by the ``CSIVolumeManager``.
+        if location.isOfDriver { return [] }
         if ClaimedVolume.claimName(of: volume, in: pod) != nil {
             return claimed(try ClaimedVolume.find(volume, of: pod, in: sources), location)
         }

@@ -8,6 +8,17 @@ struct VolumeLocation: Equatable {
     var isReadOnly = false
     /// Passed on to containers as it stands, not mounted (`volumeMode: Block`).
     var isDevice = false
+    /// A CSI driver mounts it.
+    var isOfDriver: Bool = false
+}
+
+extension VolumeLocation {
+    fileprivate init(_ target: CSIMountPoint, _ source: JSON?, isReadOnly: Bool = false) {
+        self.init(
+            path: target.path(),
+            isReadOnly: isReadOnly || CSIVolumeSource(source ?? [:]).isReadOnly,
+            isDevice: target.isBlock, isOfDriver: true)
+    }
 }
 
 /// The PersistentVolume behind a claim of a Pod.
@@ -90,9 +101,9 @@ struct ClaimedVolume {
             throw ConfigurationError(
                 "volume \(name) has volumeMode \(mode), but is specified in \(other)")
         }
-        guard mode == "Filesystem" || spec["local"] != nil else {
+        guard mode == "Filesystem" || spec["local"] != nil || spec["csi"] != nil else {
             throw ConfigurationError(
-                "volume \(name) has volumeMode Block, which only local volumes may have")
+                "volume \(name) has volumeMode Block, which only local and CSI volumes may have")
         }
     }
 
@@ -111,11 +122,17 @@ extension PodPaths {
         if let path = volume["hostPath"]?["path"]?.string { return VolumeLocation(path: path) }
         if ClaimedVolume.claimName(of: volume, in: pod) != nil {
             let claimed = try ClaimedVolume.find(volume, of: pod, in: sources)
+            let isReadOnly = volume["persistentVolumeClaim"]?["readOnly"]?.bool ?? false
+            if let target = CSIMountPoint(volume, claimed, of: pod) {
+                return VolumeLocation(target, claimed.spec["csi"], isReadOnly: isReadOnly)
+            }
             let mounted = claimed.spec["nfs"].map { _ in nfsFolder(claimed.name) }
             guard let path = claimed.path ?? mounted else { return nil }
-            let isReadOnly = volume["persistentVolumeClaim"]?["readOnly"]?.bool ?? false
             return VolumeLocation(
                 path: path, isReadOnly: isReadOnly, isDevice: claimed.isDevice)
+        }
+        if let target = CSIMountPoint(volume, nil, of: pod) {
+            return VolumeLocation(target, volume["csi"])
         }
         guard let name = volume["name"]?.string else { return nil }
         if volume["emptyDir"] != nil { return VolumeLocation(path: emptyDirectory(name)) }
@@ -139,6 +156,11 @@ extension PodPaths {
 
     private func nfsFolder(_ name: String) -> String {
         "\(directory)/volumes/kubernetes.io~nfs/\(name)"
+    }
+
+    /// Holds every ``subPath(volume:container:mount:)`` of a Pod.
+    static func subPaths(ofPod uid: String, _ configuration: KubeletConfiguration) -> String {
+        "\(configuration.podRoot)/\(uid)/volume-subpaths"
     }
 
     /// Where the part of a volume that a mount names by `subPath` is bound.

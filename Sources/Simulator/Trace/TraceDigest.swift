@@ -105,7 +105,7 @@ enum TraceDigest {
         case .imageStatus(let image), .pullImage(let image, _): digest.mix(image)
         case .listState, .execSync, .httpGet, .tcpConnect, .prepare, .removePodDirectory,
             .readTail, .grpcHealth, .listImages, .statistics, .rotateLogs, .readVolumeFile,
-            .mountImage, .configureCgroups:
+            .mountImage, .configureCgroups, .csi:
             digest.mix(2)
         }
     }

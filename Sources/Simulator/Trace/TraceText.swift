@@ -144,6 +144,10 @@ enum TraceText {
         case .runSandbox(let wanted): "run sandbox \(wanted.podNamespace)/\(wanted.podName)"
         case .createContainer(let sandbox, let wanted, _): "create \(wanted.name) in \(sandbox)"
         case .prepare(let steps): "prepare \(steps.count) steps"
+        case .csi(.stage(let call)): "stage \(call.point.handle)"
+        case .csi(.publish(let call, _)): "publish \(call.point.path())"
+        case .csi(.unpublish(let point, _, _)): "unpublish \(point.path())"
+        case .csi(.unstage(let point, _)): "unstage \(point.handle)"
         default: String("\(request)".prefix(100))
         }
     }

@@ -38,6 +38,8 @@ package struct VirtualRuntime: Sendable {
         package var podUID: String
         var program: ContainerProgram
         var ignoresTerm: Bool
+        /// The target paths of the CSI volumes that it mounts.
+        var csiPaths: [String]
 
         package var isLive: Bool { state.phase == .running }
     }
@@ -204,7 +206,7 @@ package struct VirtualRuntime: Sendable {
             return .success(.done)
         case .tcpConnect, .removePodDirectory, .rotateLogs, .mountImage, .configureCgroups:
             return .success(.done)
-        case .readTail, .readVolumeFile: return .failure(RuntimeError(.notFound, "no such file"))
+        case .readTail, .readVolumeFile, .csi: return .failure(RuntimeError(.notFound, "no file"))
         }
     }
 
@@ -282,7 +284,8 @@ package struct VirtualRuntime: Sendable {
         containers[id] = Container(
             state: state, podName: sandbox.podName, podUID: sandbox.podUID,
             program: ContainerProgram(command: wanted.command),
-            ignoresTerm: random.chance(knobs.ignoresTerm))
+            ignoresTerm: random.chance(knobs.ignoresTerm),
+            csiPaths: wanted.mounts.map(\.hostPath).filter { $0.hasPrefix(CSIMountPoint.root) })
         return .success(.container(id: id))
     }
 
@@ -326,7 +329,7 @@ package struct VirtualRuntime: Sendable {
         switch request {
         case .runSandbox, .stopSandbox, .removeSandbox, .pullImage, .createContainer,
             .startContainer, .stopContainer, .signalContainer, .updateResources,
-            .removeContainer, .prepare, .removePodDirectory, .mountImage:
+            .removeContainer, .prepare, .removePodDirectory, .mountImage, .csi:
             true
         case .imageStatus, .containerStatus, .listState, .execSync, .httpGet, .tcpConnect,
             .grpcHealth, .readTail, .listImages, .removeImage, .statistics,
