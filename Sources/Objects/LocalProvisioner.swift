@@ -18,10 +18,11 @@ package enum LocalProvisioner {
     }
 
     /// Whether the PersistentVolume is this provisioner's, and its path where it belongs.
-    package static func isOwn(_ volume: JSON) -> Bool {
-        guard let name = volume["metadata"]?["name"]?.string, !name.isEmpty, !name.contains("/")
+    package static func isOwn(_ volume: JSON, in directories: [String]) -> Bool {
+        guard let name = volume["metadata"]?["name"]?.string, name.hasPrefix(volumePrefix),
+            !name.contains("/")
         else { return false }
         return volume["metadata"]?["annotations"]?[provisionedBy]?.string == Self.name
-            && volume["spec"]?["local"]?["path"]?.string == "\(root)/\(name)"
+            && directories.contains { volume["spec"]?["local"]?["path"]?.string == "\($0)/\(name)" }
     }
 }

@@ -39,7 +39,7 @@ struct VolumeReclaimer: Sendable {
 
     /// Made on this machine, released, and not to be kept.
     private func isLeft(_ volume: JSON) -> Bool {
-        guard LocalProvisioner.isOwn(volume),
+        guard LocalProvisioner.isOwn(volume, in: configuration.localVolumeDirectories),
             volume["status"]?["phase"]?.string == "Released",
             volume["spec"]?["persistentVolumeReclaimPolicy"]?.string == "Delete"
         else { return false }
