@@ -18,6 +18,9 @@ struct FenceTrack: Sendable {
     private var contact: Instant?
     /// The guard does not know all of this. At first it may have orders of an earlier daemon.
     private var isStale = true
+    /// The watchdog does not know all of this.
+    private var isWatchdogStale: Bool = true
+    var watchdog: WatchdogTrack = WatchdogTrack()
     /// What is added to every lease because this daemon is about to restart.
     private var grace = Span.zero
     /// The ends that the guard has from an earlier daemon, until it is told others.
@@ -44,6 +47,7 @@ struct FenceTrack: Sendable {
                 end: contact.map { fencing.end(after: $0, toleration: toleration + grace) })
         }
         unconfirmed.remove(pod.uid)
+        isWatchdogStale = true
         if pod.mobility == .pending {
             unconfirmed.insert(pod.uid)
             isStale = true
@@ -55,6 +59,7 @@ struct FenceTrack: Sendable {
 
     mutating func forget(_ uid: String) {
         lapses[uid] = nil
+        isWatchdogStale = true
         unconfirmed.remove(uid)
         if fences.removeValue(forKey: uid) != nil { isStale = true }
     }
@@ -73,9 +78,11 @@ struct FenceTrack: Sendable {
         return lapses[uid].flatMap { now - $0.upperBound < Self.lapseMemory ? $0 : nil }
     }
 
-    /// Whether some Pod would be fenced if this daemon stopped now, and no lease has ended yet.
+    var hasFences: Bool { !fences.isEmpty }
+
+    /// Whether the node's lease would end if this daemon stopped now, and has not ended yet.
     func mayExtend(at now: Instant) -> Bool {
-        guard let contact, contact < .distantFuture, !fences.isEmpty else { return false }
+        guard let contact, contact < .distantFuture else { return false }
         return now < fencing.end(after: contact, toleration: .zero)
     }
 
@@ -99,7 +106,7 @@ struct FenceTrack: Sendable {
         if let contact, new >= contact, new - contact < fencing.lease / Self.renewalsPerLease {
             return false
         }
-        guard fences.isEmpty else { return true }
+        guard fences.isEmpty, !fencing.hasWatchdog else { return true }
         contact = new
         return false
     }
@@ -116,9 +123,21 @@ struct FenceTrack: Sendable {
             fence.end = fencing.end(after: new, toleration: fence.toleration + grace)
             return fence
         }
-        isStale = true
+        (isStale, isWatchdogStale) = (true, true)
         return concerned
     }
+
+    /// What the watchdog must guard from now on.
+    mutating func takeMounts(of pods: [Pod], on node: Node?) -> [GuardedMount] {
+        isWatchdogStale = false
+        guard let contact else { return [] }
+        return watchdog.mounts(of: pods, on: node) {
+            fencing.end(after: contact, toleration: $0 + grace)
+        }
+    }
+
+    /// Until the first contact, the watchdog goes by an earlier daemon's orders.
+    var hasNewsForWatchdog: Bool { fencing.hasWatchdog && isWatchdogStale && contact != nil }
 
     /// What the guard must know, in order, when that has changed.
     mutating func takeNews(at now: Instant) -> [GuardedPod]? {

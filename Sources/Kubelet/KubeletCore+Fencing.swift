@@ -1,4 +1,5 @@
 import Base
+import JSON
 import Objects
 
 /// Connects ``FenceTrack`` and ``RestartNotice`` to the Pods, the guard and the API.
@@ -12,9 +13,10 @@ extension KubeletCore {
     }
 
     mutating func onStopping(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
-        guard shutdown == nil, fences.mayExtend(at: now), let document = node.document else {
-            return out.append(.mayStop)
-        }
+        // Volumes in use are detached when the lease ends, also those whose Pods are gone.
+        guard shutdown == nil, fences.mayExtend(at: now), let document = node.document,
+            fences.hasFences || !document.volumesInUse.isEmpty
+        else { return out.append(.mayStop) }
         let write = restart.announce(on: document, token: String(random.next(), radix: 16), at: now)
         out.append(.write(tickets.next(), write))
     }
@@ -22,8 +24,18 @@ extension KubeletCore {
     mutating func advanceFencing(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         let step = restart.deadline == nil ? nil : restart.advance(node.document, at: now)
         if step == .extend { fences.extend(at: now) }
+        tellWatchdog(&out)
         tellGuard(now, &out)
         if step != nil { out.append(.mayStop) }
+    }
+
+    /// Unlike the guard it does not wait for the runtime: a node is not reset because containerd is
+    /// down.
+    private mutating func tellWatchdog(_ out: inout Outbox<KubeletEffect>) {
+        guard knowsPods, fences.hasNewsForWatchdog else { return }
+        let bound: [Pod] =
+            pods.values.filter(\.isInAPI).map(\.pod) + waitingPods.values.map(Pod.init)
+        out.append(.guardMounts(fences.takeMounts(of: bound, on: node.document)))
     }
 
     private mutating func tellGuard(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {

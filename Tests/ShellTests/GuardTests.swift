@@ -19,8 +19,8 @@ import Testing
     @Test func `it ends what is over, not before, and again until it is told otherwise`() throws {
         let end = Instant.now + .milliseconds(120)
         try file.write([
-            .init(end: end, cgroup: "/kubepods/pod-a"),
-            .init(end: end + .minutes(60), cgroup: "/kubepods/pod-b"),
+            .init(end: end, path: "/kubepods/pod-a"),
+            .init(end: end + .minutes(60), path: "/kubepods/pod-b"),
         ])
         let ended = Mutex<[String]>([])
         try run { [file] cgroup in
@@ -40,15 +40,15 @@ import Testing
         let soon = Instant.now + .seconds(2)
         let late = soon + .milliseconds(150)
         try file.write([
-            .init(end: .zero, cgroup: "/first"), .init(end: soon, cgroup: "/renewed"),
+            .init(end: .zero, path: "/first"), .init(end: soon, path: "/renewed"),
         ])
         let ended = Mutex<Set<String>>([])
         try run { [file] cgroup in
             ended.withLock { _ = $0.insert(cgroup) }
             if cgroup == "/first" {
                 try? file.write([
-                    .init(end: late, cgroup: "/last"),
-                    .init(end: late + .minutes(60), cgroup: "/renewed"),
+                    .init(end: late, path: "/last"),
+                    .init(end: late + .minutes(60), path: "/renewed"),
                 ])
             } else {
                 try? file.write([])
@@ -60,7 +60,7 @@ import Testing
 
     @Test func `one guard is enough, and one without orders goes`() throws {
         try run { _ in Issue.record("there was nothing to end") }
-        try file.write([.init(end: .zero, cgroup: "/a")])
+        try file.write([.init(end: .zero, path: "/a")])
         let lock = try #require(try file.lock())
         #expect(try file.lock() == nil)
         try run { _ in Issue.record("the other guard does that") }
@@ -94,7 +94,7 @@ import Testing
         try Data("12 /a\nnonsense\n".utf8).write(to: URL(filePath: file.path))
         #expect(file.read() == nil)
         try Data("12 /a b\n".utf8).write(to: URL(filePath: file.path))
-        #expect(file.read() == [.init(end: Instant(nanoseconds: 12), cgroup: "/a b")])
+        #expect(file.read() == [.init(end: Instant(nanoseconds: 12), path: "/a b")])
         try FileManager.default.removeItem(atPath: file.path)
     }
 }

@@ -19,20 +19,26 @@ package struct GuardFile: Sendable {
         path = "\(Self.folder)/guard-\(name)"
     }
 
-    /// One order: the processes in the cgroup end when the instant has come.
+    /// The one for that daemon's ``WatchdogProcess``.
+    package init(watchdogOf dataDirectory: String) {
+        path = GuardFile(dataDirectory: dataDirectory).path + ".watchdog"
+    }
+
+    /// One order: what the path names must be gone when the instant has come.
     package struct Order: Sendable, Equatable {
         package var end: Instant
-        package var cgroup: String
+        /// Of a cgroup; for the watchdog, a part of a mount point's.
+        package var path: String
 
-        package init(end: Instant, cgroup: String) {
+        package init(end: Instant, path: String) {
             self.end = end
-            self.cgroup = cgroup
+            self.path = path
         }
     }
 
     /// Takes the place of all orders before, at once.
     package func write(_ orders: [Order]) throws(ShellError) {
-        let text = orders.map { "\($0.end.nanoseconds) \($0.cgroup)\n" }.joined()
+        let text = orders.map { "\($0.end.nanoseconds) \($0.path)\n" }.joined()
         let file = try File(opening: "\(path).new", O_WRONLY | O_CREAT | O_TRUNC)
         try file.write(Array(text.utf8))
         try Folder.rename("\(path).new", to: path, calls: DiskCalls())
@@ -45,7 +51,7 @@ package struct GuardFile: Sendable {
         for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") {
             let words = line.split(separator: " ", maxSplits: 1)
             guard words.count == 2, let end = Int64(words[0]) else { return nil }
-            orders.append(Order(end: Instant(nanoseconds: end), cgroup: String(words[1])))
+            orders.append(Order(end: Instant(nanoseconds: end), path: String(words[1])))
         }
         return orders
     }

@@ -32,7 +32,7 @@ package struct GuardProcess: Sendable {
         while lock != nil {
             orders = file.read() ?? orders
             let now = Instant.now
-            for order in orders where order.end <= now { end(order.cgroup) }
+            for order in orders where order.end <= now { end(order.path) }
             if orders.allSatisfy({ $0.end + Self.patience < now }) {
                 lock = nil
                 // The daemon starts no guard while it finds the lock held, so whatever it wrote

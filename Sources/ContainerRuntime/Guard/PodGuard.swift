@@ -25,7 +25,7 @@ package struct PodGuard {
     package var inheritedEnds: [String: Instant] {
         var ends: [String: Instant] = [:]
         for order in file.read() ?? [] {
-            guard let name = order.cgroup.split(separator: "/").last else { continue }
+            guard let name = order.path.split(separator: "/").last else { continue }
             ends[String(name.trimmingPrefix("pod"))] = order.end
         }
         return ends
@@ -34,7 +34,7 @@ package struct PodGuard {
     package mutating func watch(_ pods: [GuardedPod]) {
         do throws(ShellError) {
             if !hasFolder { hasFolder = mkdir(GuardFile.folder, 0o755) == 0 || errno == EEXIST }
-            try file.write(pods.map { GuardFile.Order(end: $0.end, cgroup: $0.cgroup) })
+            try file.write(pods.map { GuardFile.Order(end: $0.end, path: $0.cgroup) })
             guard !pods.isEmpty, startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true,
                 try file.lock() != nil
             else { return }
@@ -43,7 +43,7 @@ package struct PodGuard {
         } catch {
             logger.error(
                 """
-                fencing guard not started: StatefulSet Pods will keep running if the daemon crashes
+                fencing guard not started: movable Pods will keep running if the daemon crashes
                 """,
                 metadata: ["error": "\(error)"])
         }
