@@ -82,6 +82,12 @@ package final class SimulatedCluster {
         for number in 0..<2 { world.add(PodClient(number, isOver: isOver)) }
     }
 
+    /// Deletes the Pods with CSI volumes now and then.
+    func moveVolumes() {
+        let isOver = { [unowned self] in self.isOver }
+        world.add(PodDeleter(applications: Self.volumeApplications, isOver: isOver))
+    }
+
     /// No client begins anything new.
     package func endLoad() {
         isOver = true
@@ -133,7 +139,7 @@ package final class SimulatedCluster {
     /// Sends a merge patch until it is acknowledged, while the world goes on.
     package func patch(_ path: String, _ patch: JSON) { world.add(Patcher(path, patch)) }
 
-    private var namespaceObject: (path: String, body: JSON) {
+    var namespaceObject: (path: String, body: JSON) {
         (
             "/api/v1/namespaces",
             [

@@ -31,6 +31,7 @@ package struct Convergence {
     /// What the cluster runs.
     private var applications: String? {
         nodes ?? workloads() ?? orphans ?? services(running) ?? policies(running)
+            ?? world.leftoverVolumes
     }
 
     /// What its users were promised.

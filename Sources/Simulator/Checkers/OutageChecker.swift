@@ -97,6 +97,9 @@ extension World {
     /// Goes by what the Pod's author wrote, not by what the leader concluded. Other Pods than these
     /// may be deleted by clients at any time.
     private static func mustSurvive(_ pod: Pod) -> Bool {
+        if SimulatedCluster.volumeApplications.contains(pod.metadata.labels["app"] ?? "") {
+            return false
+        }
         let isPinned =
             pod.nodeSelector["kubernetes.io/hostname"] != nil
             || pod.volumes.contains { $0["persistentVolumeClaim"] != nil }

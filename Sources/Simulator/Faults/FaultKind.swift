@@ -41,6 +41,9 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case runtimeAnswerLost = "runtime answer lost"
     case probeFailure = "probe failed"
     case fencing = "fenced Pod ended"
+    // Volumes.
+    case driverFailure = "CSI call failed"
+    case driverHang = "CSI call hung"
 
     /// Where the kind stands in ``FaultCoverage``.
     fileprivate var index: Int { Self.indices[self] ?? 0 }

@@ -232,7 +232,8 @@ extension World {
     // MARK: The runtime
 
     private func begin(_ request: RuntimeRequest, _ ticket: Ticket, on machine: VirtualMachine) {
-        let time = machine.runtime.duration(of: request, plan.runtime, &machine.random)
+        var time = machine.runtime.duration(of: request, plan.runtime, &machine.random)
+        if case .csi(let call) = request { time = time + beginCall(call, ticket, on: machine) }
         queue.add(
             .operation(
                 machine: machine.number, boot: machine.boot, life: machine.life, ticket, request),
@@ -242,6 +243,11 @@ extension World {
     func finishOperation(
         _ machine: VirtualMachine, _ life: Int, _ ticket: Ticket, _ request: RuntimeRequest
     ) {
+        if case .csi(let call) = request {
+            let result = finishCall(call, ticket, life: life, on: machine)
+            if machine.life == life { give(.kubelet(.finished(ticket, result)), to: machine) }
+            return
+        }
         var starting: String?
         var isTooLate = false
         if case .startContainer(let id, let before) = request {
@@ -269,7 +275,7 @@ extension World {
             }
         }
         let rule =
-            ContainerChecker.doubles(machines)
+            ContainerChecker.doubles(machines) ?? volumeRule(starting: container, on: machine)
             ?? checkers.restarts.noteStart(
                 pod: container.podName, uid: container.podUID, container: container.state.name)
         if let rule { return fail(rule) }

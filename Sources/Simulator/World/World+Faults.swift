@@ -257,6 +257,7 @@ extension World {
         plan.runtime.failure = 0
         plan.runtime.lostAnswer = 0
         plan.runtime.probeFailure = 0
+        storage?.trouble = 0
         plan.disk = kind.disk
         plan.clientPause = kind.clientPause
         network.knobs = kind.network

@@ -52,6 +52,7 @@ extension World {
         give(.subnets([IPv4Network("10.0.0.0/16")].compactMap { $0 }), to: machine)
         give(.start(seeds: seeds), to: machine)
         if machine.number == 0 { give(.bootstrap(firstDocuments), to: machine) }
+        startDriver(on: machine)
         let ready = now + machine.random.span(from: .milliseconds(30), to: plan.runtime.bootMax)
         for input in [KubeletInput.machine(Self.facts), .runtimeReady(true, message: "")] {
             queue.add(
@@ -79,6 +80,7 @@ extension World {
         machine.isPowered = false
         machine.boot += 1
         machine.runtime.cutPower(at: machine.clock.wall(at: now))
+        storage?.plugins[number]?.mounts = []
         machine.guarded = []
         machine.load(PolicyRules())
         machine.guardArmedAt = nil

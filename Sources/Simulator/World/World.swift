@@ -22,6 +22,8 @@ package final class World {
     var numbers: [MachineName: Int] = [:]
     var network: VirtualNetwork
     var workload: Workload
+    /// Nil in a world without CSI volumes.
+    var storage: VirtualStorage?
     var checkers = Checkers()
     var trace: Trace
     var documentsRead = DocumentsRead()
