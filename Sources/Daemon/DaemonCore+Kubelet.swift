@@ -32,6 +32,7 @@ extension DaemonCore {
             out.append(.configureNetwork(ticket, podCIDR: podCIDR))
         case .podsEnded: out.append(.podsEnded)
         case .guardPods(let pods): out.append(.guardPods(pods))
+        case .guardMounts(let mounts): out.append(.guardMounts(mounts))
         case .mayStop: sayGoodbye(at: now)
         case .podFenced(let pod): out.append(.podFenced(pod))
         case .mark(let text): out.append(.mark(text))

@@ -86,6 +86,8 @@ package enum DaemonEffect: Sendable {
     /// From now on end the processes of exactly these Pods when their instant has come, by a
     /// process that outlives the daemon. Effects that follow may start what is to be guarded.
     case guardPods([GuardedPod])
+    /// See ``KubeletEffect/guardMounts(_:)``.
+    case guardMounts([GuardedMount])
     /// Log that the Pod was stopped because its lease ended.
     case podFenced(ObjectKey)
     /// The kubelet asks for a service account token of this Pod.

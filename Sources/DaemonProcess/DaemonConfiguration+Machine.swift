@@ -34,6 +34,7 @@ extension DaemonConfiguration {
         fencing.lease = .milliseconds(Int64(machine.fencing.leaseMilliseconds))
         fencing.killMargin = .milliseconds(Int64(machine.fencing.marginMilliseconds))
         fencing.clockDriftMaxPercent = machine.raft.clockDriftMaxPercent
+        fencing.hasWatchdog = !machine.fencing.watchdogDevice.isEmpty
         var kubelet = Self.kubelet(machine)
         kubelet.fencing = fencing
         let toleration = machine.control.defaultTolerationSeconds.map { Int64($0) }

@@ -61,6 +61,7 @@ package struct DaemonRunner: Sendable {
         let apiLoops = MultiThreadedEventLoopGroup(numberOfThreads: Self.apiThreads)
         let health = ProxyHealthServer(group: apiLoops, trust: trust, logger: logger)
         let shell = try makeShell(identity, in: directory, trust, health, logger)
+        try await shell.prepareWatchdog()
         let (runtime, network) = (shell.runtime, shell.network)
         let streams = ContainerStreams(
             runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: shell.jobs,
@@ -133,6 +134,9 @@ package struct DaemonRunner: Sendable {
         var settings = DaemonConfiguration(
             configuration, identity: identity, certificate: sealer.certificate)
         settings.neighbours = neighbours
+        settings.kubelet.localVolumeDirectories = try LocalVolumeDirectories(
+            dataDirectory: configuration.dataDirectory
+        ).add(configuration.storage.localDirectory)
         settings.limits.scanSeats = 4 * Self.apiThreads
         let core = DaemonCore(
             configuration: settings,
@@ -268,6 +272,7 @@ package struct DaemonRunner: Sendable {
         let seeds = identity.gossipSeeds(knowing: shell.peersFile.read())
         await shell.learn(seeds)
         shell.deliver(.kubelet(.guardInherited(await shell.podGuard.inheritedEnds)))
+        await shell.announceStorage()
         shell.deliver(.start(seeds: seeds))
         guard let bootstrap = identity.bootstrap else { return }
         shell.deliver(.bootstrap(bootstrap.map(\.operation)))

@@ -79,12 +79,11 @@ extension DaemonShell {
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)
         case .guardPods(let pods): podGuard.watch(pods)
+        case .guardMounts(let mounts): mountGuard.watch(mounts)
         case .podFenced(let pod): logFencing(of: pod)
         case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
         case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
-        case .setRoutes(let routes):
-            network.setRoutes(routes)
-            dns.setPeers(routes.map(\.gateway))
+        case .setRoutes(let routes): setRoutes(routes)
         case .setProxyRules(let proxy, let isProvisional):
             network.setProxyRules(of: proxy, isProvisional: isProvisional)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)
@@ -93,6 +92,11 @@ extension DaemonShell {
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
         case .mark(let text): logger.debug("\(text)")
         }
+    }
+
+    private func setRoutes(_ routes: [PodRoute]) {
+        network.setRoutes(routes)
+        dns.setPeers(routes.map(\.gateway))
     }
 
     private func logFencing(of pod: ObjectKey) {

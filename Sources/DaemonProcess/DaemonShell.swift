@@ -45,6 +45,7 @@ actor DaemonShell {
     nonisolated let webhooks = WebhookClient()
     nonisolated let frontProxy = FrontProxy()
     var podGuard: PodGuard
+    var mountGuard: MountGuard
     let peersFile: PeersFile
     /// What the DNS server answers from, on a thread of its own.
     let zone: NIOLockedValueBox<DNSZone>
@@ -138,6 +139,9 @@ actor DaemonShell {
         self.network = network
         arp = ARPResponder(logger: logger)
         podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
+        mountGuard = MountGuard(
+            dataDirectory: configuration.dataDirectory,
+            device: configuration.fencing.watchdogDevice, logger: logger)
         peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
         zone = NIOLockedValueBox(core.services.zone)
         dns = NodeDNS(configuration: configuration, zone: zone, logger: logger)

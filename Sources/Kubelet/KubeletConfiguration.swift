@@ -43,6 +43,8 @@ package struct KubeletConfiguration: Sendable, Equatable {
     /// imagePullPolicy Always. One that is absent is pulled all the same.
     package var acceptsPresentImages = false
     package var fencing = Fencing()
+    /// Where this node creates local volumes, or once did.
+    package var localVolumeDirectories: [String] = [LocalProvisioner.root]
     /// The sources of static Pods that the machine has; each tells what it holds at the start.
     package var staticPodSources: [StaticPodSource] = []
     package var limits = KubeletLimits()

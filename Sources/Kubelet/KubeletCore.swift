@@ -136,7 +136,9 @@ package struct KubeletCore: Sendable {
         case .servicesChanged(let namespace, let services):
             sources.services[namespace] = services
             advanceAll(now, &out)
-        case .volumesChanged(let changes): reclaimer.onVolumesChanged(changes)
+        case .volumesChanged(let changes):
+            reclaimer.onVolumesChanged(changes)
+            if configuration.fencing.hasWatchdog { fences.watchdog.onVolumesChanged(changes) }
         case .nodeChanged(let json):
             node.onNodeChanged(json)
             if restart.withdrawal(from: node.document) != nil { fences.invalidate() }

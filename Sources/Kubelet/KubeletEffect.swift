@@ -16,6 +16,8 @@ package enum KubeletEffect: Sendable, Equatable {
     /// From now on end the processes of exactly these Pods when their instant has come, whether
     /// this daemon lives or not, and whatever starts in them later.
     case guardPods([GuardedPod])
+    /// From now on let the watchdog reset the machine if one of these is mounted after its end.
+    case guardMounts([GuardedMount])
     /// The guard has the leases with which Pods run on while the daemon is away.
     case mayStop
     /// The Pod's containers were killed because its lease ended; for the log.

@@ -17,8 +17,6 @@ package struct NodeReset: Sendable {
     private let configuration: MachineConfiguration
     private let say: @Sendable (String) -> Void
 
-    package static let volumeDirectory: String = LocalProvisioner.root
-
     package init(_ configuration: MachineConfiguration, say: @escaping @Sendable (String) -> Void) {
         self.configuration = configuration
         self.say = say
@@ -49,15 +47,18 @@ package struct NodeReset: Sendable {
                 ContainerdConfiguration.root(of: configuration), ContainerdConfiguration.directory,
             ]
         }
-        for path in leftovers + (deletingVolumes ? [Self.volumeDirectory] : []) {
-            try FileTree.remove(path)
+        leftovers.append(GuardFile(watchdogOf: configuration.dataDirectory).path)
+        for path in leftovers { try FileTree.remove(path) }
+        if deletingVolumes {
+            try LocalVolumeDirectories(dataDirectory: configuration.dataDirectory).removeVolumes()
         }
         // What the daemon was starting when it stopped is unknown to containerd.
         ForgottenShims(of: configuration.containerRuntime.endpoint).end()
         StaleNamespaceFiles.remove(in: "/run/netns", createdUntil: stopped)
         say(
             "\(configuration.name) is reset."
-                + (deletingVolumes ? "" : " Volume data stays in \(Self.volumeDirectory)."))
+                + (deletingVolumes
+                    ? "" : " Volume data stays in \(configuration.storage.localDirectory)."))
     }
 
     private func leave(isForced: Bool) async throws(ShellError) {

@@ -115,10 +115,14 @@ struct GuardCommand: ParsableCommand {
     @Argument(help: "The file that lists the Pods and their deadlines.")
     var file: String
 
+    @Option(help: "Keep this watchdog alive; the file then lists mounts.")
+    var watchdog: String?
+
     func run() throws {
         try? File(opening: "/proc/self/comm", O_WRONLY).write(Array(GuardProcess.name.utf8))
         Systemd.leaveUnit(forCgroup: GuardProcess.name)
-        try GuardProcess(file: GuardFile(path: file)).run()
+        guard let watchdog else { return try GuardProcess(file: GuardFile(path: file)).run() }
+        try WatchdogProcess(file: GuardFile(path: file), device: watchdog).run()
     }
 }
 

@@ -69,6 +69,7 @@ final class World {
     var starts: [Instant] = []
     /// What ends with the lease, as it was told last.
     private(set) var guarded: [GuardedPod] = []
+    private(set) var guardedMounts: [GuardedMount] = []
     /// Containers of fenced Pods that began to run without a guard, or after their end.
     private(set) var unguarded: [String] = []
     private(set) var now = Instant.zero
@@ -317,6 +318,7 @@ final class World {
         case .podsEnded: podsEndedAt = now
         case .mayStop: mayStopAt = now
         case .podFenced(let key): fenced.append(key.name)
+        case .guardMounts(let mounts): guardedMounts = mounts
         case .guardPods(let pods):
             guarded = pods
             for pod in pods { later(pod.end - now, .fence(uid: pod.uid)) }

@@ -61,8 +61,8 @@ extension Evaluation {
                     && ($0.effect == "NoExecute" || $0.effect.isEmpty)
             }
             guard !isCovered else { continue }
-            // For a StatefulSet Pod this one is the delay of fencing, on nodes of every version.
-            let delaysFencing = key != Self.notReady && Pod(document).isOfStatefulSet
+            // For a fenced Pod this one is the delay of fencing, on nodes of every version.
+            let delaysFencing = key != Self.notReady && Pod(document).mayNeedFencing
             let seconds =
                 configuration.defaultTolerationSeconds
                 ?? (delaysFencing ? 0 : Toleration.defaultSeconds)

@@ -176,7 +176,7 @@ struct SmallCluster: Sendable {
         case .configureNetwork(let ticket, let podCIDR):
             runtime.podCIDR = IPv4Network(podCIDR)
             turns.append(.kubelet(.finished(ticket, .success(.done))))
-        case .podsEnded, .guardPods, .mayStop, .podFenced, .mark: break
+        case .podsEnded, .guardPods, .guardMounts, .mayStop, .podFenced, .mark: break
         }
     }
 

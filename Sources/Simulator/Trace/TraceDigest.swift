@@ -78,6 +78,7 @@ enum TraceDigest {
         case .setPolicyRules(let rules): digest.mix(rules.script(replacing: nil))
         case .guardPods(let pods):
             for pod in pods { digest.mix(pod.uid) }
+        case .guardMounts(let mounts): digest.mix(UInt64(mounts.count))
         case .podFenced(let pod): digest.mix(pod.name)
         case .announceAddresses(let addresses):
             for address in addresses { digest.mix(UInt64(address.number)) }

@@ -114,6 +114,7 @@ enum TraceText {
         case .runtime(let ticket, let request): "runtime \(ticket.number): \(brief(request))"
         case .issuePodToken(let ticket, _): "pod token \(ticket.number)"
         case .guardPods(let pods): "guard \(pods.count) Pods"
+        case .guardMounts(let mounts): "guard \(mounts.count) mounts"
         case .podFenced(let pod): "fenced \(pod.name)"
         case .configureNetwork(_, let podCIDR): "network \(podCIDR)"
         case .setRoutes(let routes): "\(routes.count) routes"

@@ -54,8 +54,7 @@ extension World {
         case .beginWatch(let ticket, _): answer(ticket, .streamBegan)
         case .watchBytes(let tickets, let bytes):
             for ticket in tickets { answer(ticket, .streamBytes(bytes)) }
-        case .endWatch(let ticket): answer(ticket, .lost)
-        case .openStream(let ticket, _): answer(ticket, .lost)
+        case .endWatch(let ticket), .openStream(let ticket, _): answer(ticket, .lost)
         case .issueToken(let ticket, let issue):
             answer(ticket, .response(issue.response(token: "token")))
         // The clients of a simulation speak to the API.
@@ -74,7 +73,7 @@ extension World {
         case .issuePodToken(let ticket, let issue): sign(issue, ticket, on: machine)
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
-        case .setRoutes, .setProxyRules, .zoneChanged, .podFenced: break
+        case .setRoutes, .setProxyRules, .zoneChanged, .podFenced, .guardMounts: break
         case .announceAddresses(let addresses): machine.announced = addresses
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1

@@ -45,4 +45,19 @@ import Testing
         let created = Pod(try harness.write(.create(.pods, document)).get())
         #expect(created.tolerations.map(\.tolerationSeconds) == [300, 0])
     }
+
+    @Test(arguments: [false, true])
+    func `nor that of a replica with a PVC`(hasClaim: Bool) throws {
+        var harness = try VerbsHarness()
+        var document = pod("db")
+        let owner: JSON = [
+            "apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "db", "uid": "1",
+            "controller": true,
+        ]
+        document["metadata"]?["ownerReferences"] = [owner]
+        let volume: JSON = ["name": "v", "persistentVolumeClaim": ["claimName": "data"]]
+        if hasClaim { document["spec"]?["volumes"] = [volume] }
+        let created = Pod(try harness.write(.create(.pods, document)).get())
+        #expect(created.tolerations.map(\.tolerationSeconds) == [300, hasClaim ? 0 : 300])
+    }
 }
