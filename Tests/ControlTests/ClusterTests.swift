@@ -21,6 +21,14 @@ import Testing
         #expect(cluster.api.violations.isEmpty)
     }
 
+    @Test func podsUseTheAPIOfTheirOwnNode() {
+        let cluster = ControlHarness.cluster(machines: 2)
+        let key = ObjectKey(.endpointSlices, namespace: "default", name: "kubernetes")
+        let endpoint = cluster.api[key]?["endpoints"]?[1]
+        #expect(endpoint?["addresses"] == ["192.168.0.2"])
+        #expect(endpoint?["hints"] == ["forNodes": [["name": "machine-2"]]])
+    }
+
     @Test func aNodeIsRegistered() {
         let cluster = ControlHarness.cluster(machines: 1)
         let node = cluster.api[ObjectKey(.nodes, name: "machine-1")]

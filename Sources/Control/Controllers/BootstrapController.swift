@@ -141,8 +141,13 @@ package enum BootstrapController: Controller {
                 "metadata": metadata(["endpointslice.kubernetes.io/skip-mirror": "true"]),
                 "subsets": addresses.isEmpty ? [] : subsets,
             ], .endpoints, fields: ["subsets"], in: state, &result)
-        let endpoints = addresses.map { address -> JSON in
-            ["addresses": [.string(address)], "conditions": ["ready": true]]
+        // Pods use their own node's API. A watch on a node that dies would hang for 45 s, and
+        // controllers such as a CSI attacher would miss the very failure that they must act on.
+        let endpoints = servers(in: state).map { name, address -> JSON in
+            [
+                "addresses": [.string(address)], "conditions": ["ready": true],
+                "hints": ["forNodes": [["name": .string(name)]]],
+            ]
         }
         ensure(
             [
@@ -153,10 +158,12 @@ package enum BootstrapController: Controller {
     }
 
     /// Where the machines answer.
-    static func addresses(in state: ClusterState) -> [String] {
+    static func addresses(in state: ClusterState) -> [String] { servers(in: state).map(\.address) }
+
+    private static func servers(in state: ClusterState) -> [(name: String, address: String)] {
         state.records(.nodes)
             .filter { !$0.isBeingDeleted && !state.isMachineAway($0.key.name) }
-            .compactMap { Node($0.json).internalAddress }
+            .compactMap { node in Node(node.json).internalAddress.map { (node.key.name, $0) } }
     }
 
     /// Creates the object or brings the given fields up to date.
