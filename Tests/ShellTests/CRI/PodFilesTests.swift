@@ -256,7 +256,7 @@ import Testing
         let step = PreparationStep.memoryDirectory(
             path: path("pod/shm"), sizeLimit: 1_048_576, group: 2_000)
         try await prepare(step, step)
-        let table = try String(contentsOfFile: "/proc/self/mountinfo", encoding: .utf8)
+        let table = try SystemFile.text(of: "/proc/self/mountinfo")
         let mounts = table.split(separator: "\n").filter { $0.contains(" \(path("pod/shm")) ") }
         #expect(mounts.count == 1)
         #expect(mounts.first?.contains("size=1024k") == true)
