@@ -33,6 +33,8 @@ struct Cluster: Sendable {
     static let balanced = Cluster(of: 3, in: "balanced", networks: ["172.30.100"])
     /// Three nodes that switch to WireGuard.
     static let encrypted = Cluster(of: 3, in: "encrypted", networks: ["172.30.101"])
+    /// Three nodes with the CSI test driver.
+    static let storage = Cluster(of: 3, in: "storage", networks: ["172.30.98"])
 
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false,

@@ -20,7 +20,6 @@ plain_wireguard() {
 }
 
 bench_encryption() {
-    command -v iperf3 >/dev/null || fail "install iperf3"
     fresh_cluster 2 "network: {encryption: wireguard}"
     for number in 1 2; do
         (umask 077 && wg genkey >"$state/key-$number")
@@ -36,6 +35,6 @@ bench_encryption() {
         plain=$(throughput "$(pid_of machine-1)" "$(pid_of machine-2)" 192.0.2.2)
         say "Pods $pods Mbit/s, plain WireGuard $plain Mbit/s" >&2
         echo "$pods $plain" | awk '{printf "%.2f\n", $1 / $2}'
-    done | summary encryption "of plain WireGuard"
+    done | summary wireguard "of plain WireGuard"
     "$scripts/down" >/dev/null
 }
