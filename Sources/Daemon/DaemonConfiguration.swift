@@ -86,6 +86,8 @@ package struct DaemonLimits: Sendable, Equatable {
     package var revisionWait = Span.seconds(3)
     /// The pause after a refusal such as `noLeader`.
     package var retryPause = Span.milliseconds(30)
+    /// How often an exec or log request asks a kubelet that is still starting.
+    package var streamEvaluationsMax: Int = 300
     /// How often a verb is evaluated again after a conflict, as often as Kubernetes tries a patch.
     package var evaluationsMax = 6
     /// How often a watch that asked for them gets a bookmark.

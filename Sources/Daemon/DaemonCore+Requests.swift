@@ -239,6 +239,8 @@ extension DaemonCore {
         case .watch(let stream):
             pending.remove(number)
             beginWatch(ticket, stream, of: client, initialEvents: nil, at: now, into: &out)
+        case .stream(let stream) where awaitsKubelet(stream, evaluations: evaluations):
+            pending.setPhase(number, .pausing, attention: now + configuration.limits.retryPause)
         case .stream(let stream):
             pending.remove(number)
             openStream(ticket, stream, into: &out)

@@ -6,6 +6,13 @@ import Objects
 
 /// Requests whose answers come from containers, other machines or servers behind the API.
 extension DaemonCore {
+    /// Containers outlive a daemon, so a request for one waits a few seconds for a new daemon's
+    /// first container list.
+    func awaitsKubelet(_ stream: StreamRequest, evaluations: Int) -> Bool {
+        stream.node == configuration.name.text && !kubelet.hasAdoptedPods
+            && evaluations < configuration.limits.streamEvaluationsMax
+    }
+
     /// A stream goes to the machine that runs the Pod; there, to the container.
     mutating func openStream(
         _ ticket: Ticket, _ stream: StreamRequest, into out: inout Outbox<DaemonEffect>
@@ -13,6 +20,13 @@ extension DaemonCore {
         guard stream.node == configuration.name.text else {
             passOn(ticket, to: stream.node, into: &out)
             return
+        }
+        guard kubelet.hasAdoptedPods else {
+            let error = StatusError(
+                .serviceUnavailable,
+                "node \"\(stream.node)\" has not listed its containers since its daemon started; "
+                    + "check containerd there")
+            return out.append(.respond(ticket, .status(error)))
         }
         let found = kubelet.streamTarget(
             podUID: stream.podUID, container: stream.container, isPrevious: stream.wantsPrevious)

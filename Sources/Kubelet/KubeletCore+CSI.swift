@@ -10,7 +10,7 @@ extension KubeletCore {
         while csi.isDue(now) {
             let document: Node? = node.document
             let csiNode: CSINode? = (sources.documents[csiNodeKey] ?? nil).map(CSINode.init)
-            let areAdmitted: Bool = knowsPods && relist.last != nil
+            let areAdmitted: Bool = hasAdoptedPods
             var changed: [String] = []
             withCSI(now, &out) {
                 changed = $0.advance(document, csiNode, knowsPods: areAdmitted, &$1)

@@ -18,6 +18,9 @@ extension KubeletCore {
         return known.union(waitingPods.keys).sorted()
     }
 
+    /// False from the daemon's start until it knows which containers run.
+    package var hasAdoptedPods: Bool { knowsPods && relist.last != nil }
+
     /// Whether the API has a Pod under that key for this Node, as far as was told.
     package func hasPod(_ key: ObjectKey) -> Bool {
         uids[key] != nil || waitingPods[key] != nil || statics.mirrors[key] != nil

@@ -7,14 +7,34 @@ import Objects
 import Testing
 
 @Suite struct KubeletAPITests {
-    @Test func `streams need a container or a Pod that runs`() throws {
+    private let pods = "/api/v1/namespaces/default/pods"
+
+    private func machineWithPod() throws -> OneMachine {
         var machine = try OneMachine()
-        let pods = "/api/v1/namespaces/default/pods"
         let made = machine.request(
             .post, pods,
             body: #"{"metadata":{"name":"a"},"spec":{"nodeName":"machine-1","#
                 + #""containers":[{"name":"c","image":"i"}]}}"#)
         #expect(machine.responses[made]?.code == 201)
+        return machine
+    }
+
+    @Test(arguments: [true, false])
+    func `exec waits for a new daemon's first container list`(isListed: Bool) throws {
+        var machine = try machineWithPod()
+        let ticket = machine.request(
+            .get, "\(pods)/a/exec", query: "command=id&stdout=true", isUpgrade: true)
+        for _ in 0..<20 { machine.wake(after: .milliseconds(50)) }
+        #expect(machine.responses[ticket] == nil)
+        if isListed { machine.startRuntime() }
+        for _ in 0..<(isListed ? 2 : 300) { machine.wake(after: .milliseconds(50)) }
+        let text = String(decoding: machine.responses[ticket]?.body ?? [], as: UTF8.self)
+        #expect(text.contains(isListed ? "container not found" : "check containerd"))
+    }
+
+    @Test func `streams need a container or a Pod that runs`() throws {
+        var machine = try machineWithPod()
+        machine.startRuntime()
         for (stream, words) in [
             ("exec", "container not found (\"c\")\n"),
             ("attach", "container c not found in pod a_default\n"),

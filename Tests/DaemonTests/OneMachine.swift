@@ -43,6 +43,8 @@ struct OneMachine {
     private(set) var streams: [Ticket: StreamTarget] = [:]
     /// Whether the disk answers at once.
     var isDiskAnswering = true
+    /// Whether the runtime responds to the kubelet's first requests, with nothing in it.
+    private var isRuntimeUp = false
     /// Whether scans are done at once.
     var isScanning = true
     /// Scans that were begun and are not done, oldest first.
@@ -166,9 +168,27 @@ struct OneMachine {
                 case .callWebhook(let number, let call): webhookCalls.append((number, call))
                 case .probeExtension(let ticket, let probe): probes.append((ticket, probe))
                 case .openStream(let ticket, let target): streams[ticket] = target
+                case .runtime(let ticket, let request) where isRuntimeUp:
+                    inputs += Self.response(to: request).map { .kubelet(.finished(ticket, $0)) }
                 default: break
                 }
             }
+        }
+    }
+
+    /// Lets the kubelet list an empty runtime.
+    mutating func startRuntime() {
+        isRuntimeUp = true
+        give(.kubelet(.runtimeReady(true, message: "")))
+    }
+
+    private static func response(
+        to request: RuntimeRequest
+    ) -> [Result<RuntimeResponse, RuntimeError>] {
+        switch request {
+        case .listState: [.success(.state(RuntimeState()))]
+        case .readTail: [.failure(RuntimeError(.notFound, ""))]
+        default: []
         }
     }
 
