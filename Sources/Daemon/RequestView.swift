@@ -58,6 +58,11 @@ package final class RequestView: Sendable {
         api.flow(of: request, snapshot: snapshot, at: wall)
     }
 
+    /// The flow, with what this view need not find out again when it evaluates the request.
+    package func screen(_ request: APIRequest, at wall: WallTime) -> Screening {
+        api.screen(request, snapshot: snapshot, at: wall)
+    }
+
     /// Begins the audit log of a request; nil when the policy says that it is not logged.
     package func auditTrail(
         of request: APIRequest, by policy: AuditPolicy, from origin: AuditTrail.Origin,
@@ -70,11 +75,12 @@ package final class RequestView: Sendable {
     ///   - ticket: that of the request. Names and UIDs are drawn from it, so it must be another one
     ///     for each request.
     ///   - flow: as ``flow(of:at:)`` says.
+    ///   - screening: from this view, at the same time.
     ///   - isPastBarrier: whether the request has waited for a barrier, and this view was taken
     ///     after it passed.
     package func evaluate(
         _ ticket: Ticket, _ request: APIRequest, flow: FlowIdentity?, at wall: WallTime,
-        isPastBarrier: Bool = false
+        screening: Screening? = nil, isPastBarrier: Bool = false
     ) -> Verdict {
         guard !request.isUpgrade,
             request.query.isEmpty || !request.query.contains("watch="),
@@ -82,14 +88,13 @@ package final class RequestView: Sendable {
             !APICore.isAboutHealth(request), !MachineContacts.matter(to: request)
         else { return .undecided }
         // An administrator's scan would not wait for its turn anyway.
-        guard APICore.isExempt(request) || !api.isScan(request, of: snapshot) else {
-            return .undecided
-        }
+        guard APICore.isExempt(request) || !api.isScan(request, of: snapshot, screening: screening)
+        else { return .undecided }
         var mayRespond = true
         let isCurrent = standing == .current || isPastBarrier
         // Without a query nothing more than the newest state can be asked for.
         if !isCurrent || !request.query.isEmpty {
-            switch api.requirement(of: request) {
+            switch api.requirement(of: request, screening: screening) {
             case .refused(let response): return .respond(response)
             case .anySnapshot: break
             case .consistentRead where isCurrent: break
@@ -109,7 +114,9 @@ package final class RequestView: Sendable {
             }
         }
         var random = Random(seed: seed &+ ticket.number &* 0x9E37_79B9_7F4A_7C15)
-        switch api.evaluate(request, snapshot: snapshot, at: wall, with: &random) {
+        let outcome = api.evaluate(
+            request, snapshot: snapshot, at: wall, with: &random, screening: screening)
+        switch outcome {
         case .respond(let response) where mayRespond: return .respond(response)
         case .commit(let commit):
             guard !commit.mustRepeat else { return .undecided }

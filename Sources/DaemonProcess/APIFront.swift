@@ -37,7 +37,7 @@ final class APIFront: HTTPRequestReceiver {
     private let auditor: Auditor?
     private let counter = NIOLockedValueBox(TicketCounter())
     private let gathered = NIOLockedValueBox<[ObjectIdentifier: [DaemonShell.Mail]]>([:])
-    private let tokens = NIOLockedValueBox<[ServiceAccountTokens]>([])
+    private let tokens = NIOLockedValueBox(TokenVerifier(keys: []))
     private let heavyWork: HeavyWork<[UInt8]>
 
     /// - Parameter routes: answer the paths that are podmesh's own.
@@ -52,7 +52,9 @@ final class APIFront: HTTPRequestReceiver {
 
     /// The keys that bearer tokens are checked with, as the Store has told them: one of each
     /// trusted authority.
-    func setTokens(_ fresh: [ServiceAccountTokens]) { tokens.withLockedValue { $0 = fresh } }
+    func setTokens(_ fresh: [ServiceAccountTokens]) {
+        tokens.withLockedValue { $0 = TokenVerifier(keys: fresh) }
+    }
 
     func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
         if routes.take(request, exchange) { return }
@@ -106,7 +108,7 @@ final class APIFront: HTTPRequestReceiver {
         apiRequest.knownTag = request.header("if-none-match")
         if apiRequest.isReadByPerson { exchange.isReadByPerson = true }
         if apiRequest.prefersProtobuf { exchange.prefersProtobuf = true }
-        apiRequest.reviewedClaims = apiRequest.reviewedToken.flatMap(claims(of:))
+        apiRequest.reviewedClaims = apiRequest.reviewedToken.flatMap(claims(of:))?.text
         evaluate(apiRequest, request, exchange)
     }
 
@@ -117,7 +119,8 @@ final class APIFront: HTTPRequestReceiver {
         // The machine that the client spoke to counts what it passes on.
         if !request.isForwarded { exchange.count(shell.meter.begin(apiRequest, at: .now)) }
         let (view, wall) = (shell.view.withLockedValue { $0 }, WallTime.now)
-        let flow = view?.flow(of: apiRequest, at: wall)
+        let screening = view?.screen(apiRequest, at: wall)
+        let flow = screening?.flow
         exchange.announce(Self.headers(of: flow))
         let audit = auditor?.begin(apiRequest, request, exchange) { policy, origin in
             view?.auditTrail(of: apiRequest, by: policy, from: origin, at: wall)
@@ -125,7 +128,9 @@ final class APIFront: HTTPRequestReceiver {
         let input = APIInput(
             ticket: ticket, request: apiRequest, http: request, exchange: exchange, flow: flow,
             audit: audit)
-        follow(view?.evaluate(ticket, apiRequest, flow: flow, at: wall), for: input)
+        follow(
+            view?.evaluate(ticket, apiRequest, flow: flow, at: wall, screening: screening),
+            for: input)
     }
 
     /// Goes on with reads whose barrier has passed, or has failed. Called on their event loop.
@@ -215,14 +220,13 @@ final class APIFront: HTTPRequestReceiver {
         guard let claims = claims(of: token) else {
             return BootstrapToken(token).map(Credential.bootstrapToken) ?? .invalid
         }
-        return .token(claims: claims)
+        return .token(claims)
     }
 
     /// The token of the header `Authorization`, or of the WebSocket protocol by which browsers,
     /// which cannot set that header, hand one over. Another scheme is no credential.
     private static func bearerToken(in request: HTTPRequest) -> String? {
-        let words = (request.header("authorization") ?? "").split(separator: " ")
-        if words.count > 1, words[0].lowercased() == "bearer" { return String(words[1]) }
+        if let token = request.header("authorization").flatMap(bearerToken(in:)) { return token }
         guard request.header("upgrade")?.lowercased() == "websocket" else { return nil }
         let offers = request.head.headers[canonicalForm: "sec-websocket-protocol"]
         let offer = offers.first { $0.hasPrefix(WebSocketConnection.bearerPrefix) }
@@ -233,15 +237,29 @@ final class APIFront: HTTPRequestReceiver {
         return String(validating: bytes, as: UTF8.self)
     }
 
+    /// Works on bytes: walking the characters of a token takes as long as a whole GET.
+    private static func bearerToken(in header: String) -> String? {
+        var header = header
+        return header.withUTF8 { bytes in
+            let space = UInt8(ascii: " ")
+            let rest = UnsafeBufferPointer(rebasing: bytes.dropFirst(7).drop { $0 == space })
+            guard let start = rest.baseAddress, !rest.isEmpty, bytes[6] == space,
+                bytes.prefix(6).elementsEqual("bearer".utf8, by: { $0 | 0x20 == $1 })
+            else { return nil }
+            let end = memchr(start, Int32(space), rest.count)
+            let count = end.map { UnsafeRawPointer($0) - UnsafeRawPointer(start) } ?? rest.count
+            return String(decoding: UnsafeBufferPointer(start: start, count: count), as: UTF8.self)
+        }
+    }
+
     /// What a token claims, when this cluster signed it.
-    private func claims(of token: String) -> [UInt8]? {
-        let keys = tokens.withLockedValue { $0 }
-        return keys.lazy.compactMap { $0.verify(token) }.first
+    private func claims(of token: String) -> TokenClaims? {
+        tokens.withLockedValue { $0 }.claims(of: token)
     }
 
     /// The public keys that tokens are checked with, as a JSON Web Key Set (RFC 7517 §5).
     var keySet: JSON {
-        ["keys": .array(tokens.withLockedValue { $0 }.map(\.publicKey))]
+        ["keys": .array(tokens.withLockedValue { $0 }.keys.map(\.publicKey))]
     }
 
     private static func impersonation(_ request: HTTPRequest) -> Impersonation? {

@@ -276,6 +276,35 @@ struct VerbsAuthenticationTests {
         #expect(try code(&harness, "/api", .token(claims: free.claims.bytes)) == 401)
     }
 
+    @Test(arguments: ["expiry", "account", "pod", "replaced pod", "terminating pod"])
+    func `a token in use stops working at once`(cause: String) throws {
+        var harness = try VerbsHarness()
+        let accounts = "/api/v1/namespaces/default/serviceaccounts"
+        try harness.expect(.post, accounts, ["metadata": ["name": "robot"]], code: 201)
+        var pod = Sample.pod("p")
+        pod[path: ["spec", "serviceAccountName"]] = "robot"
+        if cause == "terminating pod" { pod[path: ["metadata", "finalizers"]] = ["a.example/b"] }
+        try harness.expect(.post, pods, pod, code: 201)
+        let bound: JSON = ["kind": "Pod", "apiVersion": "v1", "name": "p"]
+        let issued = try issue(
+            &harness, ["spec": ["expirationSeconds": 600, "boundObjectRef": bound]])
+        let token = Credential.token(claims: issued.claims.bytes)
+        #expect(try code(&harness, "/api", token) == 200)
+        try harness.expect(.post, accounts, ["metadata": ["name": "other"]], code: 201)
+        #expect(try code(&harness, "/api", token) == 200)
+        switch cause {
+        case "expiry": harness.wall = harness.wall + .seconds(600)
+        case "account": try harness.expect(.delete, "\(accounts)/robot", code: 200)
+        default: try harness.expect(.delete, "\(pods)/p", code: 200)
+        }
+        if cause == "replaced pod" { try harness.expect(.post, pods, pod, code: 201) }
+        if cause == "terminating pod" {
+            #expect(try code(&harness, "/api", token) == 200)
+            harness.wall = harness.wall + .seconds(100)
+        }
+        #expect(try code(&harness, "/api", token) == 401)
+    }
+
     @Test("The token that is mounted into a Pod is renewed each hour, but good for a year")
     func mountedTokens() throws {
         var harness = try VerbsHarness()

@@ -68,12 +68,14 @@ package enum Credential: Sendable, Equatable {
     case none
     /// A client certificate of the cluster's authority, or a part of the daemon itself.
     case user(UserInfo)
-    /// The claims of a bearer token with a good signature, as JSON text.
-    case token(claims: [UInt8])
+    /// The claims of a bearer token with a good signature.
+    case token(TokenClaims)
     /// A token of the kind that a new machine brings along; a Secret tells what it is worth.
     case bootstrapToken(BootstrapToken)
     /// A token that is no JWT of this cluster or whose signature is wrong.
     case invalid
+
+    package static func token(claims: [UInt8]) -> Credential { .token(TokenClaims(claims)) }
 }
 
 /// The headers `Impersonate-User`, `Impersonate-Group`, `Impersonate-Uid` and

@@ -15,13 +15,11 @@ struct Authorizer: Sendable {
     }
 
     func allows(_ action: Action, for user: UserInfo) -> Bool {
-        if user.isMaster || allowsAhead(action, user) { return true }
-        if action.path == nil, user.isMachine,
-            NodeAuthorizer(snapshot: snapshot).judge(action, by: user) == .allowed
-        {
+        if user.isMaster || roles.allows(action, for: user) || allowsAhead(action, user) {
             return true
         }
-        return roles.rules(for: user, in: action.namespace).contains { $0.allows(action) }
+        return action.path == nil && user.isMachine
+            && NodeAuthorizer(snapshot: snapshot).judge(action, by: user) == .allowed
     }
 
     /// What a request of a user needs leave for. The right to one page of a kubelet does in place

@@ -46,7 +46,7 @@ struct PolicyRule: Sendable, Hashable {
         !action.subresource.isEmpty && resources.contains("*/\(action.subresource)")
     }
 
-    private static func holds(_ list: [String], _ value: String) -> Bool {
+    static func holds(_ list: [String], _ value: String) -> Bool {
         list.contains { $0 == value || $0 == "*" }
     }
 
@@ -112,5 +112,10 @@ extension Action {
 
 extension String {
     /// For `==` the Kelvin sign is a K; nobody gets another's rights by such a spelling.
-    func isExactly(_ other: String) -> Bool { utf8.elementsEqual(other.utf8) }
+    func isExactly(_ other: String) -> Bool {
+        let isEqual = utf8.withContiguousStorageIfAvailable { own in
+            other.utf8.withContiguousStorageIfAvailable { own.elementsEqual($0) }
+        }
+        return isEqual.flatMap { $0 } ?? utf8.elementsEqual(other.utf8)
+    }
 }

@@ -175,10 +175,10 @@ extension Evaluation {
     private func reviewed(
         _ spec: JSON, _ claims: [UInt8]?, _ audiences: [String]
     ) -> (UserInfo, [String])? {
-        if let claims {
-            guard let user = user(ofTokenClaims: claims, audiences: audiences) else { return nil }
-            let stated = Self.audiences(inClaims: claims)
-            return (user, audiences.filter(stated.contains))
+        if let claims = claims.map(TokenClaims.init) {
+            return claims.user(
+                issuer: configuration.tokenIssuer, audiences: audiences, in: snapshot, at: wall
+            ).map { ($0, audiences.filter(claims.audiences.contains)) }
         }
         // A bootstrap token is for the API itself.
         let accepted = audiences.filter { $0 == configuration.tokenIssuer }

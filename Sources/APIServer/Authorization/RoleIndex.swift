@@ -32,9 +32,20 @@ struct RoleIndex: Sendable {
         }
     }
 
+    /// A user or a group.
+    private struct Subject: Hashable, Sendable {
+        var name: String
+        var isGroup = false
+
+        static func == (left: Self, right: Self) -> Bool {
+            left.isGroup == right.isGroup && left.name.isExactly(right.name)
+        }
+    }
+
     private var rules: [RoleName: [PolicyRule]] = [:]
-    /// The bindings of each subject: `user:`, `group:` and its name, in UTF-8.
-    private var bindings: [[UInt8]: [Binding]] = [:]
+    private var bindings: [Subject: [Binding]] = [:]
+    /// The rules that bindings give to each subject, once for each namespace and role.
+    private var grants: [Subject: [(namespace: String, rules: [PolicyRule])]] = [:]
 
     static let kinds: [Resource] = [
         .clusterRoles, .roles, .clusterRoleBindings, .roleBindings,
@@ -54,14 +65,19 @@ struct RoleIndex: Sendable {
                 add(document.json, named: key.name, in: key.namespace)
             }
         }
+        grants = bindings.mapValues { bindings in
+            var seen: [String: Set<RoleName>] = [:]
+            return bindings.filter { seen[$0.namespace, default: []].insert($0.role).inserted }
+                .map { ($0.namespace, rules[$0.role] ?? []) }
+        }
     }
 
     private mutating func add(_ json: JSON, named name: String, in namespace: String) {
-        var seen: Set<[UInt8]> = []
+        var seen: Set<Subject> = []
         for var subject in json.list("subjects") {
             // An account without a namespace is of the binding's.
             if subject.text("namespace").isEmpty { subject["namespace"] = .string(namespace) }
-            let identity = Array(Self.identity(of: subject).utf8)
+            let identity = Self.identity(of: subject)
             guard seen.insert(identity).inserted else { continue }
             let binding = Binding(
                 namespace: namespace, role: Self.role(of: json, in: namespace), name: name,
@@ -84,13 +100,26 @@ struct RoleIndex: Sendable {
         return RoleName(namespace: isLocal ? namespace : "", name: reference.text("name"))
     }
 
-    private static func identity(of subject: JSON) -> String {
-        switch subject.text("kind") {
-        case "Group": "group:" + subject.text("name")
+    private static func identity(of subject: JSON) -> Subject {
+        let name = subject.text("name")
+        return switch subject.text("kind") {
+        case "Group": Subject(name: name, isGroup: true)
         case "ServiceAccount":
-            "user:system:serviceaccount:\(subject.text("namespace")):\(subject.text("name"))"
-        default: "user:" + subject.text("name")
+            Subject(name: "system:serviceaccount:\(subject.text("namespace")):\(name)")
+        default: Subject(name: name)
         }
+    }
+
+    /// Runs for every request, so it allocates nothing.
+    func allows(_ action: Action, for user: UserInfo) -> Bool {
+        func allows(_ subject: Subject) -> Bool {
+            grants[subject]?.contains { grant in
+                (grant.namespace.isEmpty || grant.namespace == action.namespace)
+                    && grant.rules.contains { $0.allows(action) }
+            } ?? false
+        }
+        return allows(Subject(name: user.name))
+            || user.groups.contains { allows(Subject(name: $0, isGroup: true)) }
     }
 
     /// The rules of a role; none when there is no such role.
@@ -100,8 +129,8 @@ struct RoleIndex: Sendable {
     func has(_ role: RoleName) -> Bool { rules[role] != nil }
 
     private func bindings(of user: UserInfo, in namespace: String) -> [Binding] {
-        let subjects = ["user:" + user.name] + user.groups.map { "group:" + $0 }
-        return subjects.flatMap { bindings[Array($0.utf8)] ?? [] }
+        let groups = user.groups.map { Subject(name: $0, isGroup: true) }
+        return ([Subject(name: user.name)] + groups).flatMap { bindings[$0] ?? [] }
             .filter { $0.namespace.isEmpty || $0.namespace == namespace }
     }
 

@@ -129,7 +129,7 @@ package struct FairnessCore: Sendable {
         } else {
             return []
         }
-        return startNext()
+        return waits.isEmpty ? [] : startNext()
     }
 
     /// Requests that have waited too long; they are answered 429 and forgotten.

@@ -64,27 +64,24 @@ package struct PriorityLevel: Sendable, Equatable {
 
 /// The FlowSchemas and priority levels of a Store.
 struct FlowIndex: Sendable {
-    private struct Schema: Sendable {
-        var name: String
-        var uid: String
-        var precedence: Int64
-        var level: String
-        var levelUID: String
-        var distinguisher: String
-        var rules: [Rule]
-    }
-
+    /// A resource rule or a non-resource rule of a FlowSchema.
     private struct Rule: Sendable {
-        var users: Set<String> = []
-        var groups: Set<String> = []
-        /// Namespaces of which every service account is meant.
-        var accountNamespaces: Set<String> = []
-        var resourceRules: [JSON]
-        var pathRules: [JSON]
+        var scope: PolicyRule
+        var namespaces: [String]
+        var isClusterWide: Bool
+        /// Without a distinguisher.
+        var flow: FlowIdentity
+        var distinguisherMethod: String
     }
 
     private(set) var levels: [PriorityLevel] = []
-    private var schemas: [Schema] = []
+    /// By the precedence of their schemas. Subjects know theirs by position, in ascending order.
+    private var rules: [Rule] = []
+    private var ofEverybody: [Int] = []
+    private var ofUsers: [String: [Int]] = [:]
+    private var ofGroups: [String: [Int]] = [:]
+    /// Of all service accounts of a namespace, whose names begin alike.
+    private var ofAccounts: [(prefix: String, rules: [Int])] = []
     /// The flow of what is served at once whatever the schemas say.
     private(set) var exempt: FlowIdentity?
 
@@ -99,96 +96,79 @@ struct FlowIndex: Sendable {
             uids[key.name] = json["metadata"]?.text("uid") ?? ""
             return PriorityLevel(name: key.name, json["spec"] ?? [:])
         }
-        schemas = snapshot.list(.all(of: .flowSchemas)).map { key, document in
+        let schemas = snapshot.list(.all(of: .flowSchemas)).map { key, document in
             let json = document.json
+            return (json["spec"]?.count("matchingPrecedence") ?? 0, key.name, json)
+        }.sorted { ($0.0, $0.1) < ($1.0, $1.1) }
+        for (_, name, json) in schemas {
             let spec = json["spec"] ?? [:]
             let level = spec["priorityLevelConfiguration"]?.text("name") ?? ""
-            return Schema(
-                name: key.name, uid: json["metadata"]?.text("uid") ?? "",
-                precedence: spec.count("matchingPrecedence"), level: level,
-                levelUID: uids[level] ?? "",
-                distinguisher: spec["distinguisherMethod"]?.text("type") ?? "",
-                rules: spec.list("rules").map(Self.rule))
-        }.filter { uids[$0.level] != nil }.sorted {
-            ($0.precedence, $0.name) < ($1.precedence, $1.name)
-        }
-        exempt = schemas.first { $0.name == "exempt" }.map {
-            FlowIdentity(
-                schema: $0.name, level: $0.level, distinguisher: "", schemaUID: $0.uid,
-                levelUID: $0.levelUID)
+            guard let levelUID = uids[level] else { continue }
+            let flow = FlowIdentity(
+                schema: name, level: level, distinguisher: "",
+                schemaUID: json["metadata"]?.text("uid") ?? "", levelUID: levelUID)
+            if name == "exempt" { exempt = flow }
+            for rule in spec.list("rules") {
+                add(rule, flow, method: spec["distinguisherMethod"]?.text("type") ?? "")
+            }
         }
     }
 
-    private static func rule(_ json: JSON) -> Rule {
-        var rule = Rule(
-            resourceRules: json.list("resourceRules"), pathRules: json.list("nonResourceRules"))
+    private mutating func add(_ json: JSON, _ flow: FlowIdentity, method: String) {
+        let start = rules.count
+        for rule in json.list("resourceRules") + json.list("nonResourceRules") {
+            rules.append(
+                Rule(
+                    scope: PolicyRule(rule), namespaces: rule["namespaces"].strings,
+                    isClusterWide: rule.flag("clusterScope"), flow: flow,
+                    distinguisherMethod: method))
+        }
+        let positions = Array(start..<rules.count)
         for subject in json.list("subjects") {
+            let user = subject["user"]?.text("name") ?? ""
+            let group = subject["group"]?.text("name") ?? ""
+            let account = subject["serviceAccount"] ?? [:]
+            let prefix = "system:serviceaccount:\(account.text("namespace")):"
             switch subject.text("kind") {
-            case "User": rule.users.insert(subject["user"]?.text("name") ?? "")
-            case "Group": rule.groups.insert(subject["group"]?.text("name") ?? "")
-            default:
-                let account = subject["serviceAccount"] ?? [:]
-                let namespace = account.text("namespace")
-                if account.text("name") == "*" {
-                    rule.accountNamespaces.insert(namespace)
-                } else {
-                    rule.users.insert(
-                        "system:serviceaccount:\(namespace):\(account.text("name"))")
-                }
+            case "User" where user == "*", "Group" where group == "*": ofEverybody += positions
+            case "User": ofUsers[user, default: []] += positions
+            case "Group": ofGroups[group, default: []] += positions
+            case _ where account.text("name") == "*": ofAccounts.append((prefix, positions))
+            default: ofUsers[prefix + account.text("name"), default: []] += positions
             }
         }
-        return rule
     }
 
     /// The flow of a request; nil when no schema chooses it.
     func flow(of action: Action, by user: UserInfo) -> FlowIdentity? {
-        guard let schema = schemas.first(where: { schema in
-            schema.rules.contains { Self.matches($0, user) && Self.matches($0, action) }
-        }) else { return nil }
-        let distinguisher =
-            switch schema.distinguisher {
-            case "ByUser": user.name
-            case "ByNamespace": action.namespace
-            default: ""
-            }
-        return FlowIdentity(
-            schema: schema.name, level: schema.level, distinguisher: distinguisher,
-            schemaUID: schema.uid, levelUID: schema.levelUID)
-    }
-
-    private static func matches(_ rule: Rule, _ user: UserInfo) -> Bool {
-        if rule.users.contains(user.name) || rule.users.contains("*") { return true }
-        if rule.groups.contains("*") || user.groups.contains(where: rule.groups.contains) {
-            return true
+        var best = rules.count
+        func consider(_ positions: [Int]?) {
+            best = positions?.first { $0 < best && Self.matches(rules[$0], action) } ?? best
         }
-        guard !rule.accountNamespaces.isEmpty, user.isServiceAccount else { return false }
-        let parts = user.name.split(separator: ":")
-        return parts.count == 4 && rule.accountNamespaces.contains(String(parts[2]))
+        consider(ofUsers[user.name])
+        for (prefix, positions) in ofAccounts
+        where user.name.hasPrefix(prefix) && user.name.utf8.count(where: { $0 == 0x3A }) == 3 {
+            consider(positions)
+        }
+        for group in user.groups { consider(ofGroups[group]) }
+        consider(ofEverybody)
+        guard best < rules.count else { return nil }
+        var flow = rules[best].flow
+        switch rules[best].distinguisherMethod {
+        case "ByUser": flow.distinguisher = user.name
+        case "ByNamespace": flow.distinguisher = action.namespace
+        default: break
+        }
+        return flow
     }
 
     private static func matches(_ rule: Rule, _ action: Action) -> Bool {
-        if let path = action.path {
-            return rule.pathRules.contains { json in
-                holds(json["verbs"], action.verb)
-                    && json["nonResourceURLs"].strings.contains {
-                        $0 == "*" || $0 == path
-                            || $0.hasSuffix("*") && path.hasPrefix($0.dropLast())
-                    }
-            }
-        }
-        let resource =
-            action.subresource.isEmpty
-            ? action.resource : "\(action.resource)/\(action.subresource)"
-        return rule.resourceRules.contains { json in
-            guard holds(json["verbs"], action.verb), holds(json["apiGroups"], action.group),
-                holds(json["resources"], resource)
-            else { return false }
-            return action.namespace.isEmpty
-                ? json.flag("clusterScope") : holds(json["namespaces"], action.namespace)
-        }
-    }
-
-    private static func holds(_ list: JSON?, _ value: String) -> Bool {
-        (list?.array ?? []).contains { $0.string == value || $0.string == "*" }
+        guard action.path == nil else { return rule.scope.allows(action) }
+        let isInScope =
+            action.namespace.isEmpty
+            ? rule.isClusterWide : PolicyRule.holds(rule.namespaces, action.namespace)
+        return isInScope && PolicyRule.holds(rule.scope.verbs, action.verb)
+            && PolicyRule.holds(rule.scope.apiGroups, action.group)
+            && PolicyRule.holds(rule.scope.resources, action.resourcePath)
     }
 }

@@ -3,6 +3,17 @@ package import Base
 import Objects
 package import Store
 
+/// What was found out about a request on the way to its flow. An evaluation of the same snapshot
+/// goes on from there.
+package struct Screening: Sendable {
+    /// Nil when no FlowSchema matches.
+    package var flow: FlowIdentity?
+    var user: UserInfo?
+    var target: RequestTarget?
+
+    package init(flow: FlowIdentity?) { self.flow = flow }
+}
+
 /// Which flow a request belongs to; the daemon asks before it lets the request in.
 extension APICore {
     /// The priority levels, when they are others than at the last call.
@@ -27,9 +38,12 @@ extension APICore {
 
     /// Whether a request looks at so many objects that others must not wait for it: a list, or a
     /// watch that begins with all objects. One that may have to ask a webhook is none.
-    package func isScan(_ request: APIRequest, of snapshot: Snapshot) -> Bool {
+    package func isScan(
+        _ request: APIRequest, of snapshot: Snapshot, screening: Screening? = nil
+    ) -> Bool {
         guard request.method == .get,
-            case .resource(let target) = RequestTarget(path: request.path, registry: registry),
+            case .resource(let target) =
+                screening?.target ?? RequestTarget(path: request.path, registry: registry),
             target.name == nil, target.definition.conversion?.webhook == nil,
             let query = try? QueryParameters(request.query),
             let filter = try? ObjectFilter(target, query, limits: configuration.limits),
@@ -44,18 +58,28 @@ extension APICore {
     package func flow(
         of request: APIRequest, snapshot: Snapshot, at wall: WallTime
     ) -> FlowIdentity? {
+        screen(request, snapshot: snapshot, at: wall).flow
+    }
+
+    package func screen(
+        _ request: APIRequest, snapshot: Snapshot, at wall: WallTime
+    ) -> Screening {
         // Nothing need be read to know an administrator's.
         if request.impersonation == nil, Self.isExempt(request),
             let exempt = policies.flows.exempt
         {
-            return exempt
+            return Screening(flow: exempt)
         }
         let evaluation = evaluation(
             of: request, snapshot: snapshot, at: wall, with: Random(seed: 0))
         // Nobody chooses for a request whose credential is refused; it costs no more than that.
-        guard let user = try? authenticate(request, evaluation) else { return nil }
-        guard let query = try? QueryParameters(request.query) else { return nil }
+        guard let user = try? authenticate(request, evaluation),
+            let query = try? QueryParameters(request.query)
+        else { return Screening(flow: nil) }
         let target = RequestTarget(path: request.path, registry: registry)
-        return policies.flows.flow(of: Action(request, target, query), by: user)
+        var screening = Screening(
+            flow: policies.flows.flow(of: Action(request, target, query), by: user))
+        (screening.user, screening.target) = (user, target)
+        return screening
     }
 }

@@ -9,13 +9,14 @@ import Store
 /// negotiation, verb. The order is that of Kubernetes' handler chain.
 extension APICore {
     func route(
-        _ request: APIRequest, _ evaluation: inout Evaluation
+        _ request: APIRequest, _ screening: Screening?, _ evaluation: inout Evaluation
     ) throws(StatusError) -> APIOutcome {
         guard request.body.count <= configuration.limits.bodyBytesMax else { throw bodyTooLarge }
-        let user = try authenticate(request, evaluation)
+        let user =
+            if let user = screening?.user { user } else { try authenticate(request, evaluation) }
         evaluation.user = user
         evaluation.isRestrictedToNode = user.isMachine && !user.isMaster
-        let target = RequestTarget(path: request.path, registry: registry)
+        let target = screening?.target ?? RequestTarget(path: request.path, registry: registry)
         let query = try QueryParameters(request.query)
         if let timeout = query.first("timeout"), !timeout.isEmpty,
             !Action(request, target, query).isLongRunning
@@ -74,7 +75,9 @@ extension APICore {
             switch credential {
             case .none: .anonymous
             case .user(let user): user
-            case .token(let claims): evaluation.user(ofTokenClaims: claims)
+            case .token(let claims):
+                claims.user(
+                    issuer: configuration.tokenIssuer, in: evaluation.snapshot, at: evaluation.wall)
             case .bootstrapToken(let token): evaluation.user(ofBootstrapToken: token)
             case .invalid: nil
             }

@@ -72,7 +72,9 @@ package struct APICore: Sendable {
 
     /// What must be done before the request is evaluated. Cheap: it looks at method, path and
     /// query only.
-    package func requirement(of request: APIRequest) -> APIRequirement {
+    package func requirement(
+        of request: APIRequest, screening: Screening? = nil
+    ) -> APIRequirement {
         guard request.body.count <= configuration.limits.bodyBytesMax else {
             return .refused(.status(bodyTooLarge))
         }
@@ -87,7 +89,7 @@ package struct APICore: Sendable {
         if request.method != .get, request.method != .head, request.isAboutResources {
             return .consistentRead
         }
-        let named = RequestTarget(path: request.path, registry: registry)
+        let named = screening?.target ?? RequestTarget(path: request.path, registry: registry)
         // Somebody may have defined it just now, on another machine.
         if case .unknownResource = named { return .consistentRead }
         guard case .resource(let target) = named else { return .anySnapshot }
@@ -139,7 +141,7 @@ package struct APICore: Sendable {
     /// may call.
     package func evaluate(
         _ request: APIRequest, snapshot: Snapshot, at wall: WallTime, with random: inout Random,
-        after answers: WebhookAnswers? = nil
+        after answers: WebhookAnswers? = nil, screening: Screening? = nil
     ) -> APIOutcome {
         var evaluation = evaluation(of: request, snapshot: snapshot, at: wall, with: random)
         defer { random = evaluation.random }
@@ -149,7 +151,7 @@ package struct APICore: Sendable {
         }
         var outcome: APIOutcome
         do throws(StatusError) {
-            outcome = try route(request, &evaluation)
+            outcome = try route(request, screening, &evaluation)
         } catch {
             var response = APIResponse.status(error)
             response.headers += APIResponse.warningHeaders(

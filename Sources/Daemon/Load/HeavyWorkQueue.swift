@@ -13,7 +13,7 @@ package enum HeavyWorkPolicy {
     package static func client(of credential: Credential) -> [UInt8] {
         switch credential {
         case .user(let user): Array(user.name.utf8)
-        case .token(let claims): claims
+        case .token(let claims): claims.text
         case .none, .bootstrapToken, .invalid: []
         }
     }
