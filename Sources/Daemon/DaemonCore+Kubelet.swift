@@ -67,7 +67,6 @@ extension DaemonCore {
         var volumes: [(ObjectKey, JSON?)] = []
         // A Pod may be bound and deleted in one batch, before the kubelet has heard of it.
         var bound: Set<ObjectKey> = []
-        var namespaces: Set<String> = []
         for (key, json) in objects {
             if key.resource == .persistentVolumes { volumes.append((key, json)) }
             switch key.resource {
@@ -82,7 +81,7 @@ extension DaemonCore {
                 if key.name == name { stepKubelet(.nodeChanged(json), at: now) }
             case .services:
                 if observed.serviceNamespaces.contains(key.namespace) {
-                    namespaces.insert(key.namespace)
+                    stepKubelet(.serviceChanged(key, json), at: now)
                 }
             default:
                 if observed.documents.contains(key) { documents.append((key, json)) }
@@ -91,7 +90,6 @@ extension DaemonCore {
         if !volumes.isEmpty { stepKubelet(.volumesChanged(volumes), at: now) }
         if !pods.isEmpty { stepKubelet(.podsChanged(pods), at: now) }
         if !documents.isEmpty { stepKubelet(.documentsChanged(documents), at: now) }
-        tellServices(of: namespaces.sorted(), at: now)
     }
 
     private mutating func observe(

@@ -134,8 +134,9 @@ package struct KubeletCore: Sendable {
             onStaticPods(source, manifests, now, &out)
         case .documentsChanged(let changes): onDocumentsChanged(changes, now, &out)
         case .servicesChanged(let namespace, let services):
-            sources.services[namespace] = services
+            sources.setServices(services, in: namespace)
             advanceAll(now, &out)
+        case .serviceChanged(let key, let json): sources.services[key.namespace]?[key.name] = json
         case .volumesChanged(let changes):
             reclaimer.onVolumesChanged(changes)
             if configuration.fencing.hasWatchdog { fences.watchdog.onVolumesChanged(changes) }

@@ -40,8 +40,10 @@ package enum KubeletInput: Sendable {
     /// ConfigMaps and Secrets that ``KubeletEffect/observe(documents:serviceNamespaces:)`` asked
     /// for; nil says that there is none. Each key is answered at first and at each change.
     case documentsChanged([(ObjectKey, JSON?)])
-    /// All Services of a namespace that was asked for; at first and at each change.
+    /// All Services of a namespace that was asked for.
     case servicesChanged(namespace: String, [JSON])
+    /// One Service of such a namespace, at each later change; nil when it is gone.
+    case serviceChanged(ObjectKey, JSON?)
     /// PersistentVolumes; all of them at first, then each that changed, nil for one that is gone.
     case volumesChanged([(ObjectKey, JSON?)])
     /// This machine's own Node, nil when it does not exist; at first and at each change.

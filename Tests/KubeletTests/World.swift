@@ -213,7 +213,7 @@ final class World {
             let ready = json.map(Node.init)?.condition("Ready")?.status ?? ""
             if nodeReadiness.last != ready { nodeReadiness.append(ready) }
             send(.nodeChanged(json))
-        case .services: tellServices([key.namespace])
+        case .services: send(.serviceChanged(key, json))
         default: if observed.contains(key) { send(.documentsChanged([(key, json)])) }
         }
     }

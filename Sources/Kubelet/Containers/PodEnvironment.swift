@@ -13,7 +13,13 @@ struct ConfigurationError: Error, Equatable {
 struct PodSources {
     /// Nil for a document that was not told yet, `.some(nil)` for one that does not exist.
     var documents: [ObjectKey: JSON?]
-    var services: [String: [JSON]]
+    /// By namespace and name.
+    var services: [String: [String: JSON]]
+
+    mutating func setServices(_ all: [JSON], in namespace: String) {
+        services[namespace] = Dictionary(
+            all.map { ($0["metadata"]?["name"]?.string ?? "", $0) }, uniquingKeysWith: { $1 })
+    }
 
     /// Whether all that was asked for has been answered.
     func knows(_ needs: PodNeeds) -> Bool {
@@ -84,16 +90,8 @@ struct PodEnvironment {
     /// only the latter.
     private func serviceVariables() -> [EnvironmentVariable] {
         let linked = pod.spec["enableServiceLinks"]?.bool ?? true
-        var chosen: [String: JSON] = [:]
-        for service in sources.services["default"] ?? []
-        where service["metadata"]?["name"]?.string == "kubernetes" {
-            chosen["kubernetes"] = service
-        }
-        if linked {
-            for service in sources.services[pod.namespace] ?? [] {
-                if let name = service["metadata"]?["name"]?.string { chosen[name] = service }
-            }
-        }
+        var chosen: [String: JSON] = linked ? sources.services[pod.namespace] ?? [:] : [:]
+        chosen["kubernetes"] = chosen["kubernetes"] ?? sources.services["default"]?["kubernetes"]
         return ServiceVariables.variables(of: chosen.keys.sorted().compactMap { chosen[$0] })
     }
 
