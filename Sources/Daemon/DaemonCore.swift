@@ -312,9 +312,7 @@ package struct DaemonCore: Sendable {
                 kubeletEffects.recycle(&effects)
             }
         }
-        if services.publish(rows: gossip.table.count, at: now, into: &out) {
-            reloadBalancedAddresses()
-        }
+        if services.publish(into: &out) { reloadBalancedAddresses() }
         publishPolicies(into: &out)
         renewView()
         deadline = earliestDeadline

@@ -8,8 +8,7 @@ package import Services
 /// its proxy rules are provisional, so that the kernel keeps those of the previous run.
 ///
 /// Invariants:
-/// 1. Every change of the zone or the rules is announced once: at once, or in a large cluster by
-///    the ``deadline``.
+/// 1. Every change of the zone or the rules is announced once.
 /// 2. Rules that have stopped being provisional never become so again.
 package struct ServicePublisher: Sendable {
     package private(set) var zone: DNSZone
@@ -21,11 +20,6 @@ package struct ServicePublisher: Sendable {
     private var waitEnd: Instant?
     /// Rows that are still being read from this node's Store; the rules wait for them.
     var recovery: AssignmentRecovery?
-    private var pauseEnd: Instant = .zero
-
-    /// The first change after an announcement copies the zone and the proxy, which the shell then
-    /// shares. A pause of 1 ms for so many rows keeps that to about a tenth of the loop's time.
-    private static let rowsPerMillisecond: Int = 100
 
     init(_ configuration: DaemonConfiguration) {
         zone = DNSZone(
@@ -37,7 +31,7 @@ package struct ServicePublisher: Sendable {
 
     var deadline: Instant? {
         if recovery != nil { return .zero }
-        if isZoneStale || isProxyStale { return pauseEnd }
+        if isZoneStale || isProxyStale { return .zero }
         return areServicesKnown ? nil : waitEnd
     }
 
@@ -77,13 +71,9 @@ package struct ServicePublisher: Sendable {
         return true
     }
 
-    /// Tells the shell what changed since the last call. `rows` is the size of the table.
-    /// Returns whether the proxy was among it.
-    mutating func publish(
-        rows: Int, at now: Instant, into out: inout Outbox<DaemonEffect>
-    ) -> Bool {
-        guard isZoneStale || isProxyStale, pauseEnd <= now, recovery == nil else { return false }
-        pauseEnd = now + .milliseconds(Int64(rows / Self.rowsPerMillisecond))
+    /// Tells the shell what changed since the last call. Returns whether the proxy was among it.
+    mutating func publish(into out: inout Outbox<DaemonEffect>) -> Bool {
+        guard recovery == nil else { return false }
         if isZoneStale { out.append(.zoneChanged) }
         if isProxyStale { out.append(.setProxyRules(proxy, isProvisional: !areServicesKnown)) }
         defer { (isZoneStale, isProxyStale) = (false, false) }

@@ -44,17 +44,10 @@ package final class MachineNetwork: Sendable {
     // Used on the queue only.
     private nonisolated(unsafe) var routes: RouteTable
     private nonisolated(unsafe) var wireGuard: WireGuardDevice
-    /// As the core wants them; nil until it has said so.
-    private nonisolated(unsafe) var rules: ProxyRules?
+    private nonisolated(unsafe) var services = ServiceTable()
     private nonisolated(unsafe) var holdsVirtualAddress = false
     private nonisolated(unsafe) var policies = PolicyTable()
-    /// Whether the kernel has taken the rules.
-    private nonisolated(unsafe) var areRulesLoaded = false
-    /// Whether the kernel had rules of an earlier run; nil until it was asked.
-    private nonisolated(unsafe) var hadRules: Bool?
     private nonisolated(unsafe) var hasKeptConnections = false
-    /// Those whose stale flows were deleted last.
-    private nonisolated(unsafe) var datagramTargets = DatagramTargets()
 
     private static let restorePeriod = DispatchTimeInterval.seconds(30)
 
@@ -95,7 +88,7 @@ package final class MachineNetwork: Sendable {
             attempt(FirewallExceptions(configuration).restore)
             attempt { () throws(ShellError) in try routes.restore() }
             loadEncryption()
-            restoreRules()
+            loadServices { () throws(ShellError) in try services.restore() }
             attempt(loading: .policies) { () throws(ShellError) in try policies.restore() }
             if holdsVirtualAddress { updateVirtualAddress(isNews: false) }
             restoreLater()
@@ -180,35 +173,18 @@ package final class MachineNetwork: Sendable {
         queue.async { [self] in
             let newest = waitingRules.withLockedValue { $0.take() }
             guard let newest else { return }
-            let hadRules = hadRules ?? hasRules
-            self.hadRules = hadRules
-            guard !hadRules || !newest.isProvisional else { return }
-            let wanted: ProxyRules = newest.proxy.rules
-            guard wanted != rules else { return }
-            rules = wanted
-            load(wanted)
+            loadServices { () throws(ShellError) in
+                try services.load(newest.proxy, isProvisional: newest.isProvisional)
+            }
         }
     }
 
-    /// Whether the kernel has any.
-    private var hasRules: Bool {
-        let tables = (try? SystemCommand.run("nft", ["list", "tables", "ip"])) ?? ""
-        return tables.split(separator: "\n").contains("table ip podmesh")
-    }
-
-    private func restoreRules() {
-        guard let rules, !areRulesLoaded || !hasRules else { return }
-        load(rules)
-    }
-
-    private func load(_ rules: ProxyRules) {
-        areRulesLoaded = false
+    private func loadServices(_ load: () throws(ShellError) -> ProxyRules?) {
         attempt(loading: .services) { () throws(ShellError) in
-            try SystemCommand.run("nft", ["-f", "-"], input: rules.script)
-            areRulesLoaded = true
+            guard let loaded = try load() else { return }
             keepConnections()
-            deleteStaleFlows(rules.datagramTargets)
-            health.update(rules.healthChecks)
+            deleteStaleFlows(loaded.datagramTargets)
+            health.update(loaded.healthChecks)
         }
     }
 
@@ -251,8 +227,6 @@ package final class MachineNetwork: Sendable {
 
     /// Without the program `conntrack` such flows end when their clients pause.
     private func deleteStaleFlows(_ targets: DatagramTargets) {
-        guard targets != datagramTargets else { return }
-        datagramTargets = targets
         let flows = ["--proto", "udp"]
         guard !targets.isEmpty,
             let listing = try? SystemCommand.run("conntrack", ["--dump"] + flows)

@@ -34,11 +34,8 @@ struct PolicyTable {
     private static func run(_ script: String) throws(ShellError) {
         // There may be nothing to change.
         guard !script.isEmpty else { return }
-        try SystemCommand.run("nft", ["-f", "-"], input: script)
+        try Nftables.run(script)
     }
 
-    private static var isThere: Bool {
-        let tables = (try? SystemCommand.run("nft", ["list", "tables", "inet"])) ?? ""
-        return tables.split(separator: "\n").contains("table inet podmesh-policies")
-    }
+    private static var isThere: Bool { Nftables.has(table: "inet podmesh-policies") }
 }

@@ -168,11 +168,11 @@ import Testing
         }
         let rules = SampleProxy.proxy([service, Self.pod(on: 1)]).rules
         #expect(
-            rules.chain("services")?.last
-                == "ip daddr . meta l4proto . th dport vmap { "
-                + "10.96.0.10 . tcp . 80 : goto service-0, "
-                + "192.0.2.80 . tcp . 80 : goto external-0, "
-                + "192.0.2.81 . tcp . 80 : goto guarded-0 }")
+            rules.elements("services") == [
+                "10.96.0.10 . tcp . 80 : goto service-0",
+                "192.0.2.80 . tcp . 80 : goto external-0",
+                "192.0.2.81 . tcp . 80 : goto guarded-0",
+            ])
         #expect(
             rules.chain("guarded-0")
                 == ["ip saddr != { 198.51.100.0/24 } drop", "goto external-0"])
@@ -180,20 +180,14 @@ import Testing
             rules.chain("external-0")
                 == ["meta mark set meta mark or 0x4000", "goto service-0"])
         #expect(
-            SampleProxy.proxy([service]).rules.chain("refuse-forward")?[1]
-                == "ip daddr . meta l4proto . th dport "
-                + "{ 192.0.2.80 . tcp . 80, 192.0.2.81 . tcp . 80 } "
-                + "reject with icmp port-unreachable")
+            SampleProxy.proxy([service]).rules.elements("unserved")
+                == ["192.0.2.80 . tcp . 80", "192.0.2.81 . tcp . 80"])
     }
 
     @Test func `a Service of a further range refuses by its own address, without endpoints`() {
         let service = Self.service { $0.clusterIP = "10.97.0.5" }
         let rules = SampleProxy.proxy([service]).rules
-        for chain in ["refuse-forward", "refuse-output"] {
-            #expect(
-                rules.chain(chain)?[1] == "ip daddr . meta l4proto . th dport "
-                    + "{ 10.97.0.5 . tcp . 80 } reject with icmp port-unreachable")
-        }
+        #expect(rules.elements("unserved") == ["10.97.0.5 . tcp . 80"])
     }
 
     @Test func `a Service that is left to another proxy has no rules`() {

@@ -18,6 +18,14 @@ enum SampleProxy {
 }
 
 extension ProxyRules {
+    /// What the script adds to a map or set.
+    func elements(_ name: String) -> [String] {
+        let start = "add element ip podmesh \(name) { "
+        guard let line = script.split(separator: "\n").first(where: { $0.hasPrefix(start) })
+        else { return [] }
+        return line.dropFirst(start.count).dropLast(2).split(separator: ", ").map(String.init)
+    }
+
     /// The rules of one chain; nil where there is no such chain.
     func chain(_ name: String) -> [String]? {
         let lines = script.split(separator: "\n")

@@ -22,94 +22,70 @@ import Testing
         SampleZone.pod("web-4", ["10.244.3.8"], isReady: false, services: ["web"], ports: http),
     ]
 
-    /// What surrounds the Services, whichever there are.
-    private static func script(
-        chains: [String], map: String?, hairpins: String?
-    ) -> String {
-        var lines = ["table ip podmesh", "flush table ip podmesh", "table ip podmesh {"]
-        lines += chains
-        lines += [
-            "  chain services {",
-            "    ip saddr != 10.244.0.0/16 ip daddr 10.96.0.0/16 meta mark set meta mark or 0x4000",
-        ]
-        if let map { lines.append("    ip daddr . meta l4proto . th dport vmap { \(map) }") }
-        lines += [
-            "  }",
-            "  chain prerouting {",
-            "    type nat hook prerouting priority dstnat; policy accept;",
-            "    jump services",
-            "  }",
-            "  chain output {",
-            "    type nat hook output priority -100; policy accept;",
-            "    jump services",
-            "  }",
-            "  chain postrouting {",
-            "    type nat hook postrouting priority srcnat; policy accept;",
-        ]
-        if let hairpins {
-            lines.append("    ip saddr . ip daddr { \(hairpins) } masquerade fully-random")
-        }
-        lines += [
-            "    meta mark and 0x4000 == 0x4000 meta mark set meta mark xor 0x4000 "
-                + "masquerade fully-random",
-            "    ip saddr 10.244.0.0/16 ip daddr != 10.244.0.0/16 "
-                + "fib daddr type != local masquerade fully-random",
-            "  }",
-        ]
-        for hook in ["forward", "output"] {
-            lines += [
-                "  chain refuse-\(hook) {",
-                "    type filter hook \(hook) priority filter; policy accept;",
-                "    ip daddr 10.96.0.0/16 reject with icmp port-unreachable",
-                "  }",
-            ]
-        }
-        lines += [
-            "  chain localhost {",
-            "    type filter hook input priority filter; policy accept;",
-            "    iifname != \"lo\" ip daddr 127.0.0.0/8 ct state != { established, related } "
-                + "ct status and dnat == 0 drop",
-            "  }",
-        ]
-        return lines.joined(separator: "\n") + "\n}\n"
-    }
-
     @Test func `without Services the rules still hide Pods and refuse unused addresses`() {
-        #expect(SampleProxy.script([]) == Self.script(chains: [], map: nil, hairpins: nil))
+        let rules = SampleProxy.proxy([]).rules
+        #expect(rules.script.hasPrefix("table ip podmesh\nflush table ip podmesh\n"))
+        #expect(!rules.script.contains("add element"))
+        let refusal = [
+            "ip daddr . meta l4proto . th dport @unserved reject with icmp port-unreachable",
+            "ip daddr 10.96.0.0/16 reject with icmp port-unreachable",
+        ]
+        let expected = [
+            "services": [
+                "ip saddr != 10.244.0.0/16 ip daddr 10.96.0.0/16 meta mark set meta mark or 0x4000",
+                "ip daddr . meta l4proto . th dport vmap @services",
+                "fib daddr type local meta l4proto . th dport vmap @node-ports",
+            ],
+            "prerouting": [
+                "type nat hook prerouting priority dstnat; policy accept;", "jump services",
+            ],
+            "output": ["type nat hook output priority -100; policy accept;", "jump services"],
+            "postrouting": [
+                "type nat hook postrouting priority srcnat; policy accept;",
+                "ip saddr . ip daddr @hairpins masquerade fully-random",
+                "meta mark and 0x4000 == 0x4000 meta mark set meta mark xor 0x4000 "
+                    + "masquerade fully-random",
+                "ip saddr 10.244.0.0/16 ip daddr != 10.244.0.0/16 "
+                    + "fib daddr type != local masquerade fully-random",
+            ],
+            "refuse-forward": ["type filter hook forward priority filter; policy accept;"]
+                + refusal,
+            "refuse-output": ["type filter hook output priority filter; policy accept;"] + refusal,
+            "localhost": [
+                "type filter hook input priority filter; policy accept;",
+                "iifname != \"lo\" ip daddr 127.0.0.0/8 ct state != { established, related } "
+                    + "ct status and dnat == 0 drop",
+            ],
+        ]
+        for (name, chain) in expected { #expect(rules.chain(name) == chain) }
     }
 
     @Test func `each port of a Service spreads over its ready endpoints by shared chains`() {
-        let translate =
-            "    meta l4proto { tcp, udp, sctp } dnat ip addr . port to "
-            + "ip daddr . meta l4proto . th dport map "
-        let expected = Self.script(
-            chains: [
-                "  chain endpoint-0 {",
-                translate + "{ 10.96.0.10 . tcp . 80 : 10.244.1.5 . 8080, "
-                    + "10.96.0.10 . udp . 53 : 10.244.1.5 . 53 }",
-                "  }",
-                "  chain endpoint-1 {",
-                translate + "{ 10.96.0.10 . tcp . 80 : 10.244.2.6 . 8080, "
-                    + "10.96.0.10 . udp . 53 : 10.244.2.6 . 53 }",
-                "  }",
-                "  chain endpoint-2 {",
-                translate + "{ 10.96.0.10 . udp . 53 : 10.244.3.7 . 53 }",
-                "  }",
-                "  chain spread-2 {",
-                "    numgen random mod 2 vmap { 0 : goto endpoint-0, 1 : goto endpoint-1 }",
-                "  }",
-                "  chain spread-3 {",
-                "    numgen random mod 3 vmap "
-                    + "{ 0 : goto endpoint-0, 1 : goto endpoint-1, 2 : goto endpoint-2 }",
-                "  }",
-            ],
-            map: "10.96.0.10 . tcp . 80 : goto spread-2, "
-                + "10.96.0.10 . udp . 53 : goto spread-3",
-            hairpins: "10.244.1.5 . 10.244.1.5, 10.244.2.6 . 10.244.2.6, "
-                + "10.244.3.7 . 10.244.3.7")
-        #expect(SampleProxy.script([Self.web] + Self.pods) == expected)
+        let rules = SampleProxy.proxy([Self.web] + Self.pods).rules
+        let (http, lookup) = ("10.96.0.10 . tcp . 80 : ", "10.96.0.10 . udp . 53 : ")
+        #expect(rules.elements("services") == [http + "goto spread-2", lookup + "goto spread-3"])
         #expect(
-            SampleProxy.script(Self.pods.reversed() + [Self.web]) == expected,
+            rules.chain("spread-3") == [
+                "numgen random mod 3 vmap "
+                    + "{ 0 : goto endpoint-0, 1 : goto endpoint-1, 2 : goto endpoint-2 }"
+            ])
+        #expect(
+            rules.chain("endpoint-2") == [
+                "meta l4proto { tcp, udp, sctp } dnat ip addr . port to "
+                    + "ip daddr . meta l4proto . th dport map @endpoint-2"
+            ])
+        #expect(
+            (0...3).map { rules.elements("endpoint-\($0)") } == [
+                [http + "10.244.1.5 . 8080", lookup + "10.244.1.5 . 53"],
+                [http + "10.244.2.6 . 8080", lookup + "10.244.2.6 . 53"],
+                [lookup + "10.244.3.7 . 53"], [],
+            ])
+        #expect(
+            rules.elements("hairpins") == [
+                "10.244.1.5 . 10.244.1.5", "10.244.2.6 . 10.244.2.6", "10.244.3.7 . 10.244.3.7",
+            ])
+        #expect(
+            SampleProxy.script(Self.pods.reversed() + [Self.web]) == rules.script,
             "the order of the rows does not matter")
     }
 
@@ -129,10 +105,7 @@ import Testing
                     goto service-0
                   }
                 """))
-        #expect(
-            rules.contains(
-                "    fib daddr type local meta l4proto . th dport vmap "
-                    + "{ tcp . 30080 : goto external-0 }\n"))
+        #expect(rules.contains(" node-ports { tcp . 30080 : goto external-0 }\n"))
         #expect(!rules.contains("external-1"))
         #expect(!SampleProxy.script([service]).contains("30080"))
     }
@@ -161,7 +134,7 @@ import Testing
             SampleZone.pod("p\($0)", ["10.244.1.\($0)"], services: ["big"])
         }
         let rules = SampleProxy.proxy([service] + pods).rules
-        #expect(rules.chain("endpoint-0") == nil)
+        #expect(rules.elements("endpoint-0").isEmpty)
         #expect(rules.chain("service-0")?.first?.contains("mod 17 map { 0 : ") == true)
     }
 
@@ -190,7 +163,7 @@ import Testing
                 "update @clients { \(client) timeout 60s : 183763202 }",
                 "meta l4proto tcp dnat to 10.244.1.2:80",
             ])
-        #expect(rules.script.contains("  map clients {\n"))
+        #expect(rules.script.contains("add map ip podmesh clients {"))
         #expect(!SampleProxy.script([Self.web] + Self.pods).contains("clients"))
     }
 
@@ -219,8 +192,9 @@ import Testing
             "wob", ServiceAssignment(clusterIP: "10.96.0.10", ports: [.init(name: "", port: 80)]))
         let pod = SampleZone.pod("wob-1", ["10.244.9.9"], services: ["wob"])
         let rules = SampleProxy.proxy([Self.web, twin, pod] + Self.pods).rules
-        let map = rules.chain("services")?.last
-        #expect(map?.split(separator: "10.96.0.10 . tcp . 80 : ").count == 2)
+        for map in ["services", "endpoint-0"] {
+            #expect(rules.elements(map).count { $0.hasPrefix("10.96.0.10 . tcp . 80 : ") } == 1)
+        }
     }
 
     @Test func `headless Services and aliases need no rules`() {
@@ -306,19 +280,24 @@ enum Nft {
 
     static var isAvailable: Bool { (try? check("")) != nil }
 
-    static func check(_ scripts: String...) throws {
+    static func check(_ scripts: String...) throws { _ = try list(after: scripts + scripts) }
+
+    /// The kernel's rules after these transactions.
+    static func list(after scripts: [String]) throws -> String {
+        let file = FileManager.default.temporaryDirectory.appending(path: "nft-\(UUID())")
+        let load = scripts.map { "nft --file - <<END\n\($0)END\n" }.joined()
+        try (load + "nft list ruleset\n").write(to: file, atomically: false, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(at: file) }
         let process = Process()
         process.executableURL = URL(filePath: "/usr/bin/env")
-        let load = scripts.map { "nft --file - <<END\n\($0)END\n" }.joined()
-        process.arguments = ["unshare", "--net", "sh", "-e", "-c", load + load]
-        let errors = Pipe()
-        process.standardError = errors
-        process.standardOutput = FileHandle.nullDevice
+        process.arguments = ["unshare", "--net", "sh", "-e", file.path]
+        let output = Pipe()
+        (process.standardOutput, process.standardError) = (output, output)
         try process.run()
-        let text = errors.fileHandleForReading.readDataToEndOfFile()
+        let data = output.fileHandleForReading.readDataToEndOfFile()
+        let text = String(decoding: data, as: UTF8.self)
         process.waitUntilExit()
-        guard process.terminationStatus == 0 else {
-            throw Refusal(message: String(decoding: text, as: UTF8.self))
-        }
+        guard process.terminationStatus == 0 else { throw Refusal(message: text) }
+        return text
     }
 }

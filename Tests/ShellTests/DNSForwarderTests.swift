@@ -1,5 +1,6 @@
 import Base
 import Foundation
+import Gossip
 import HostNetwork
 import NIOConcurrencyHelpers
 import NIOCore
@@ -123,6 +124,29 @@ private struct Rig {
             #expect(statistics.upstreamRequests == ["127.0.0.1": 1])
             #expect(statistics.cacheHits == 1 && statistics.cacheEntries == 1)
             #expect(statistics.responses[0] == 4)
+        }
+    }
+
+    @Test func `repeated queries are counted, and see every change of the zone`() async throws {
+        try await Rig.with { rig in
+            for last in [1, 2] as [UInt8] {
+                let service = ServiceAssignment(clusterIP: "10.96.0.\(last)")
+                let row = AssignmentEntry(
+                    key: .service("default", "web"), revision: 1, value: .service(service))
+                rig.zone.withLockedValue { $0.update(row) }
+                for _ in 0..<3 {
+                    try await rig.ask("web.default.svc.cluster.local")
+                    #expect(
+                        try await rig.response().answers.map(\.data) == [.a([10, 96, 0, last])])
+                }
+            }
+            for round in 0..<4 {
+                try await rig.ask("example.com")
+                if round == 0 { try await rig.respond() }
+                #expect(try await rig.response().answers.count == 1)
+            }
+            let statistics = rig.server.statistics
+            #expect(statistics.responses[0] == 10 && statistics.cacheHits == 3)
         }
     }
 

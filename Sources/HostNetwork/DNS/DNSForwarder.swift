@@ -60,14 +60,20 @@ final class DNSForwarder: Sendable {
         }
     }
 
+    /// The response from the cache, and until when it stays the same.
+    func cached(_ query: DNSQuery, bytesMax: Int) -> (response: [UInt8], until: Instant)? {
+        let key = UpstreamQuery(query)
+        guard let hit = state.withLockedValue({ $0.cache.response(to: key, at: .now) })
+        else { return nil }
+        statistics.withLockedValue { $0.cacheHits += 1 }
+        let bytes = hit.response.bytes(for: query, bytesMax: bytesMax, ageSeconds: hit.ageSeconds)
+        return (bytes, hit.olderAt)
+    }
+
     /// Nil means that no server answered, or that there is none.
     func forward(_ query: DNSQuery, overStream: Bool, bytesMax: Int, reply: @escaping Reply) {
+        if let hit = cached(query, bytesMax: bytesMax) { return reply(hit.response) }
         let request = Request(query: UpstreamQuery(query), overStream: overStream)
-        if let hit = state.withLockedValue({ $0.cache.response(to: request.query, at: .now) }) {
-            statistics.withLockedValue { $0.cacheHits += 1 }
-            return reply(
-                hit.response.bytes(for: query, bytesMax: bytesMax, ageSeconds: hit.ageSeconds))
-        }
         statistics.withLockedValue { $0.cacheMisses += 1 }
         let isFirst = state.withLockedValue { state -> Bool? in
             let isFirst = state.waiters[request] == nil

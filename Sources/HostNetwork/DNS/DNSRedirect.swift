@@ -29,10 +29,10 @@ final class DNSRedirect: Sendable {
         queue.async { self.load() }
     }
 
-    static func remove() throws(ShellError) { try run(DNSRedirectScript.removal) }
+    static func remove() throws(ShellError) { try Nftables.run(DNSRedirectScript.removal) }
 
     private func restore() {
-        if loaded != nil, !Self.isInKernel { loaded = nil }
+        if loaded != nil, !Nftables.has(table: DNSRedirectScript.table) { loaded = nil }
         load()
         queue.asyncAfter(deadline: .now() + Self.restorePeriod) { self.restore() }
     }
@@ -41,8 +41,8 @@ final class DNSRedirect: Sendable {
         let script: DNSRedirectScript = wanted.withLockedValue { $0 }
         guard script != loaded else { return }
         do throws(ShellError) {
-            if !servesOthers || (try? Self.run(script.text(servesOthers: true))) == nil {
-                try Self.run(script.text(servesOthers: false))
+            if !servesOthers || (try? Nftables.run(script.text(servesOthers: true))) == nil {
+                try Nftables.run(script.text(servesOthers: false))
                 if servesOthers {
                     logger.warning(
                         """
@@ -57,14 +57,5 @@ final class DNSRedirect: Sendable {
                 "cannot load the DNS rules, so Pods may not resolve names; run \"podmesh doctor\"",
                 metadata: ["error": "\(error)"])
         }
-    }
-
-    private static var isInKernel: Bool {
-        let tables: String = (try? SystemCommand.run("nft", ["list", "tables", "ip"])) ?? ""
-        return tables.split(separator: "\n").contains("table \(DNSRedirectScript.table)")
-    }
-
-    private static func run(_ script: String) throws(ShellError) {
-        try SystemCommand.run("nft", ["-f", "-"], input: script)
     }
 }

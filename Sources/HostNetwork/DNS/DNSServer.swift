@@ -27,8 +27,13 @@ package final class DNSServer: Sendable {
         }
     }
 
+    /// Takes a response, and where it came from if it may be repeated.
+    typealias Reply = @Sendable ([UInt8], DNSPacketCache.Origin?) -> Void
+
     private struct State {
         var clients: ForwardingClients
+        /// Counts the changes of ``clients``.
+        var clientsVersion: UInt64 = 0
         var listeners: [any Channel] = []
         var connections = 0
         /// Resume the queries that wait for the zone to be complete.
@@ -66,18 +71,34 @@ package final class DNSServer: Sendable {
     }
 
     package func setNodes(_ nodes: Set<IPv4Address>) {
-        state.withLockedValue { $0.clients.nodes = nodes }
+        state.withLockedValue { state in
+            state.clients.nodes = nodes
+            state.clientsVersion += 1
+        }
+    }
+
+    /// Increases with whatever may change a response, other than time.
+    var version: UInt64 {
+        zone.withLockedValue { $0.version } + state.withLockedValue { $0.clientsVersion }
+    }
+
+    /// Adds responses that did not pass through here to the statistics.
+    func count(repeated code: Int, isForwarded: Bool) {
+        counts.withLockedValue { counts in
+            counts.responses[code] += 1
+            if isForwarded { counts.cacheHits += 1 }
+        }
     }
 
     /// Reads from the sockets, which it owns from now on.
     package func serve(_ sockets: DNSSockets) async throws {
         let datagrams = try await DatagramBootstrap(group: eventLoop)
-            .channelOption(.datagramVectorReadMessageCount, value: 16)
+            .channelOption(.datagramVectorReadMessageCount, value: 32)
             .channelOption(
-                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 16 * 2_048))
+                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 32 * 2_048))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(DatagramResponder(self))
+                    try channel.pipeline.syncOperations.addHandler(DNSDatagramHandler(self))
                 }
             }
             .withBoundSocket(sockets.datagram).get()
@@ -125,46 +146,51 @@ package final class DNSServer: Sendable {
     }
 
     /// Answers one query; nothing at all for bytes that are no query.
-    fileprivate func answer(
-        _ bytes: [UInt8], from client: String?, overStream: Bool,
-        _ send: @escaping @Sendable ([UInt8]) -> Void
-    ) {
-        let reply: @Sendable ([UInt8]) -> Void = { [counts] response in
+    func answer(_ bytes: [UInt8], from client: String?, overStream: Bool, _ send: @escaping Reply) {
+        let reply: Reply = { [counts] response, origin in
             counts.withLockedValue { $0.responses[Int(response[3] & 0xF)] += 1 }
-            send(response)
+            send(response, origin)
         }
         let query: DNSQuery
         do throws(DecodeError) {
             query = try DNSCodec.decodeQuery(bytes)
         } catch {
-            if let response = DNSCodec.formatError(for: bytes) { reply(response) }
+            if let response = DNSCodec.formatError(for: bytes) { reply(response, nil) }
             return
         }
         let limit = overStream ? Self.tcpBytesMax : query.payloadBytesMax
         guard query.opcode == 0 else {
             let refusal = DNSAnswer(code: .notImplemented, isAuthoritative: false)
-            reply(DNSCodec.encode(refusal, to: query, bytesMax: limit))
+            reply(DNSCodec.encode(refusal, to: query, bytesMax: limit), nil)
             return
         }
+        // Read before the zone, so that a response is never older than its version says.
+        var origin = DNSPacketCache.Origin(zoneVersion: version)
         let zone = zone.withLockedValue { $0 }
         let resolution: DNSZone.Resolution = zone.resolve(query.question, client: client)
         guard !zone.isPremature(resolution) else {
             return hold { [self] in answer(bytes, from: client, overStream: overStream, send) }
         }
         guard case .forward = resolution else {
-            return respond(resolution, to: query, from: client, limit: limit, reply)
+            return respond(resolution, origin, to: query, from: client, limit: limit, reply)
         }
-        @Sendable func conclude(_ response: [UInt8]?, or code: DNSResponseCode) {
+        @Sendable func conclude(
+            _ response: [UInt8]?, _ origin: DNSPacketCache.Origin?, or code: DNSResponseCode
+        ) {
             let zone: DNSZone = self.zone.withLockedValue { $0 }
             if let local = zone.resolve(query.question, client: client, after: response) {
-                return respond(local, to: query, from: client, limit: limit, reply)
+                return respond(local, nil, to: query, from: client, limit: limit, reply)
             }
             let failure = DNSAnswer(code: code, isAuthoritative: false)
-            reply(response ?? DNSCodec.encode(failure, to: query, bytesMax: limit))
+            reply(response ?? DNSCodec.encode(failure, to: query, bytesMax: limit), origin)
         }
-        guard admit(client) else { return conclude(nil, or: .refused) }
+        guard admit(client) else { return conclude(nil, nil, or: .refused) }
+        if let hit = forwarder.cached(query, bytesMax: limit) {
+            origin.expiry = hit.until
+            return conclude(hit.response, origin, or: .serverFailure)
+        }
         forwarder.forward(query, overStream: overStream, bytesMax: limit) {
-            conclude($0, or: .serverFailure)
+            conclude($0, nil, or: .serverFailure)
         }
     }
 
@@ -199,51 +225,29 @@ package final class DNSServer: Sendable {
 
     /// What is still to be forwarded here has no upstream server.
     private func respond(
-        _ resolution: DNSZone.Resolution, to query: DNSQuery, from client: String?, limit: Int,
-        _ reply: @escaping @Sendable ([UInt8]) -> Void
+        _ resolution: DNSZone.Resolution, _ origin: DNSPacketCache.Origin?, to query: DNSQuery,
+        from client: String?, limit: Int, _ reply: @escaping Reply
     ) {
         switch resolution {
         case .answer(let answer):
-            let turned = answer.rotated(by: .random(in: 0 ... .max))
-            reply(DNSCodec.encode(turned, to: query, bytesMax: limit))
+            let turned =
+                answer.answers.count > 1 ? answer.rotated(by: .random(in: 0 ... .max)) : answer
+            reply(DNSCodec.encode(turned, to: query, bytesMax: limit), origin)
         case .follow(let aliases, let target):
             // Such a client follows the alias through a resolver of its own.
             guard admit(client) else {
                 let answer = DNSAnswer(answers: aliases)
-                return reply(DNSCodec.encode(answer, to: query, bytesMax: limit))
+                return reply(DNSCodec.encode(answer, to: query, bytesMax: limit), nil)
             }
             forwarder.forwardWhole(target) { response in
                 let rest = DNSCodec.decodeAnswer(response ?? [])
                 let answer = DNSAnswer(code: rest.code, answers: aliases + rest.answers)
-                reply(DNSCodec.encode(answer, to: query, bytesMax: limit))
+                reply(DNSCodec.encode(answer, to: query, bytesMax: limit), nil)
             }
         case .forward:
             let failure = DNSAnswer(code: .serverFailure, isAuthoritative: false)
-            reply(DNSCodec.encode(failure, to: query, bytesMax: limit))
+            reply(DNSCodec.encode(failure, to: query, bytesMax: limit), nil)
         }
-    }
-}
-
-private final class DatagramResponder: ChannelInboundHandler, Sendable {
-    typealias InboundIn = AddressedEnvelope<ByteBuffer>
-    private let server: DNSServer
-
-    init(_ server: DNSServer) { self.server = server }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let envelope = unwrapInboundIn(data)
-        let channel = context.channel
-        let client = envelope.remoteAddress
-        let query = Array(envelope.data.readableBytesView)
-        server.answer(query, from: client.ipAddress, overStream: false) { response in
-            let buffer = channel.allocator.buffer(bytes: response)
-            channel.writeAndFlush(
-                AddressedEnvelope(remoteAddress: client, data: buffer), promise: nil)
-        }
-    }
-
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        // A client that is gone shows up as an ICMP refusal on the next read.
     }
 }
 
@@ -257,7 +261,7 @@ private final class StreamResponder: ChannelInboundHandler, Sendable {
         let channel = context.channel
         let query = Array(unwrapInboundIn(data).readableBytesView)
         let client = channel.remoteAddress?.ipAddress
-        server.answer(query, from: client, overStream: true) { bytes in
+        server.answer(query, from: client, overStream: true) { bytes, _ in
             guard channel.isWritable else { return channel.close(promise: nil) }
             var buffer = channel.allocator.buffer(capacity: bytes.count + 2)
             buffer.writeInteger(UInt16(clamping: bytes.count))

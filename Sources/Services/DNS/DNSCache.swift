@@ -36,13 +36,13 @@ package struct DNSCache: Sendable {
 
     package mutating func response(
         to query: UpstreamQuery, at now: Instant
-    ) -> (response: UpstreamResponse, ageSeconds: UInt32)? {
+    ) -> (response: UpstreamResponse, ageSeconds: UInt32, olderAt: Instant)? {
         let recent: Entry? = young.entries[query]
         guard let entry = recent ?? old.entries[query] else { return nil }
         let ageSeconds: UInt32 = UInt32(clamping: (now - entry.storedAt).milliseconds / 1_000)
         guard ageSeconds < entry.response.lifetimeSeconds else { return nil }
         if recent == nil { store(entry, for: query) }
-        return (entry.response, ageSeconds)
+        return (entry.response, ageSeconds, entry.storedAt + .seconds(Int64(ageSeconds) + 1))
     }
 
     /// Does nothing with a response that may not be cached.

@@ -118,7 +118,8 @@ package enum DNSCodec {
         /// Reads a name. Pointers must point backwards, each further than the last, so that a
         /// loop of them ends; and a message may have thousands of names at the end of long chains.
         mutating func readName() throws(DecodeError) -> String {
-            var labels: [String] = []
+            var name: [UInt8] = []
+            name.reserveCapacity(64)
             var total = 1
             var cursor = position
             var resume: Int?
@@ -131,7 +132,7 @@ package enum DNSCodec {
                 let length = Int(bytes[cursor])
                 if length == 0 {
                     position = resume ?? cursor + 1
-                    return labels.joined(separator: ".")
+                    return String(decoding: name, as: UTF8.self)
                 }
                 if length & 0xC0 == 0xC0 {
                     guard cursor + 1 < bytes.count else {
@@ -155,7 +156,8 @@ package enum DNSCodec {
                 guard label.allSatisfy({ $0 > 32 && $0 < 127 && $0 != UInt8(ascii: ".") }) else {
                     throw DecodeError(expected: "a printable label", offset: cursor)
                 }
-                labels.append(String(decoding: label, as: UTF8.self))
+                if !name.isEmpty { name.append(UInt8(ascii: ".")) }
+                name += label
                 cursor += 1 + length
             }
         }
@@ -167,6 +169,8 @@ package enum DNSCodec {
         private(set) var recordEnds: [Int] = []
         /// Where each name suffix was written, for compression.
         private var suffixes: [String: Int] = [:]
+
+        init() { bytes.reserveCapacity(256) }
 
         /// False when a name does not fit the format.
         mutating func write(
@@ -247,13 +251,17 @@ package enum DNSCodec {
         }
 
         private mutating func write(name: String, mayCompress: Bool = true) -> Bool {
-            var labels = name.split(separator: ".")[...]
+            if mayCompress, let position = suffixes[name] {
+                write(UInt16(0xC000 | position))
+                return true
+            }
+            var labels = name.labels[...]
             // On the wire each label has its length before it, and the root's ends the name.
             guard labels.reduce(1, { $0 + $1.utf8.count + 1 }) <= nameBytesMax else {
                 return false
             }
             while let label = labels.first {
-                let suffix = labels.joined(separator: ".").lowercased()
+                let suffix = name[label.startIndex...].lowercased()
                 if mayCompress, let position = suffixes[suffix] {
                     write(UInt16(0xC000 | position))
                     return true

@@ -31,14 +31,14 @@ extension DNSZone {
 
     /// No top-level domain has a hyphen, apart from internationalized ones (RFC 3696 §2).
     private static func mayBePublic(_ name: String) -> Bool {
-        let top: Substring = name.lowercased().split(separator: ".").last ?? ""
+        let top: Substring = name.lowercased().labels.last ?? ""
         return top.hasPrefix("xn--") || !(top.contains("-") || top == "default" || top == "svc")
     }
 
     /// A Pod that means a Service of its own namespace must not get its namesake in `default`. So
     /// this skips single labels, and Pods that are too new to be known.
     private func searchFromDefault(_ question: DNSQuestion, client: String?) -> Resolution? {
-        let labels: [Substring] = question.name.lowercased().split(separator: ".")
+        let labels: [Substring] = question.name.lowercased().labels
         guard labels.count > 1, let last = labels.last else { return nil }
         if let namespace = client.flatMap(namespace(ofClient:)) {
             guard !hasService(String(last), in: namespace) else { return nil }

@@ -10,14 +10,16 @@ package struct DNSZone: Sendable {
     private let domainLabels: [String]
     /// The addresses of all Pods.
     let podNetwork: IPv4Network?
-    private var services: [Name: ServiceAssignment] = [:]
+    private var services = HashTrie<Name, ServiceAssignment>()
     /// What the assignment table says of Pods.
-    private var pods: [Name: AssignmentValue] = [:]
+    private var pods = HashTrie<Name, AssignmentValue>()
     /// Pods that a Service selects, in order of their names.
-    private var members: [Name: [String]] = [:]
-    private var serviceByAddress: [String: Name] = [:]
-    private var podByAddress: [String: Name] = [:]
-    private var namespaces: [String: Int] = [:]
+    private var members = HashTrie<Name, [String]>()
+    private var serviceByAddress = HashTrie<String, Name>()
+    private var podByAddress = HashTrie<String, Name>()
+    private var namespaces = HashTrie<String, Int>()
+    /// Counts the updates, each of which may have changed any response.
+    package private(set) var version: UInt64 = 0
     /// Whether a Service that is not here does not exist, even if there is none at all.
     package var isComplete = false
 
@@ -60,6 +62,7 @@ package struct DNSZone: Sendable {
     /// Takes a row of the assignment table.
     package mutating func update(_ entry: AssignmentEntry) {
         let name = Name(namespace: entry.key.namespace, name: entry.key.name)
+        version += 1
         switch entry.key.kind {
         case .pod:
             removePod(name)
@@ -82,12 +85,12 @@ package struct DNSZone: Sendable {
         guard question.class == 1 else {
             return .answer(DNSAnswer(code: .refused, isAuthoritative: false))
         }
-        let labels = question.name.lowercased().split(separator: ".").map(String.init)
+        let labels = question.name.lowercased().labels.map(String.init)
         if labels.count >= 2, labels.suffix(2) == ["in-addr", "arpa"] {
             return reverse(labels, question)
         }
         guard labels.count >= domainLabels.count,
-            Array(labels.suffix(domainLabels.count)) == domainLabels
+            labels.suffix(domainLabels.count) == domainLabels[...]
         else { return .forward }
         return resolve(Array(labels.dropLast(domainLabels.count)), question, hops)
     }
@@ -303,6 +306,7 @@ package struct DNSZone: Sendable {
     /// The name exists; an answer without records says that it has none of the asked type. No
     /// record comes twice (RFC 2181 §5.2), though endpoints may share an address or a hostname.
     private func found(_ records: [DNSRecord], additional: [DNSRecord] = []) -> Resolution {
+        if records.count == 1, additional.isEmpty { return .answer(DNSAnswer(answers: records)) }
         var seen: Set<DNSRecord> = []
         return .answer(
             DNSAnswer(
@@ -331,33 +335,31 @@ package struct DNSZone: Sendable {
         for address in pod.addresses { podByAddress[address] = name }
         for service in pod.services {
             let key = Name(namespace: name.namespace, name: service)
-            var names = members[key] ?? []
-            let position = names.firstIndex { $0 >= name.name } ?? names.count
-            names.insert(name.name, at: position)
-            members[key] = names
+            members.set(name.name, isListed: true, under: key)
         }
     }
 
     private mutating func removePod(_ name: Name) {
-        guard let old = pods.removeValue(forKey: name)?.pod else { return }
+        guard let old = pods[name]?.pod else { return }
+        pods[name] = nil
         for address in old.addresses where podByAddress[address] == name {
             podByAddress[address] = nil
         }
         for service in old.services {
             let key = Name(namespace: name.namespace, name: service)
-            members[key]?.removeAll { $0 == name.name }
-            if members[key]?.isEmpty == true { members[key] = nil }
+            members.set(name.name, isListed: false, under: key)
         }
     }
 
     private mutating func add(_ service: ServiceAssignment, _ name: Name) {
         services[name] = service
-        namespaces[name.namespace, default: 0] += 1
+        namespaces[name.namespace] = (namespaces[name.namespace] ?? 0) + 1
         if let address = service.clusterIP { serviceByAddress[address] = name }
     }
 
     private mutating func removeService(_ name: Name) {
-        guard let old = services.removeValue(forKey: name) else { return }
+        guard let old = services[name] else { return }
+        services[name] = nil
         if let address = old.clusterIP, serviceByAddress[address] == name {
             serviceByAddress[address] = nil
         }
@@ -372,5 +374,8 @@ extension DNSQuestion {
 
 extension String {
     fileprivate var replacingDashes: String { String(map { $0 == "-" ? "." : $0 }) }
-    var replacingDots: String { String(map { $0 == "." ? "-" : $0 }) }
+    var replacingDots: String { String(decoding: utf8.map { $0 == 46 ? 45 : $0 }, as: UTF8.self) }
+
+    /// The parts between dots. Splitting bytes is many times quicker than splitting characters.
+    var labels: [Substring] { utf8.split(separator: UInt8(ascii: ".")).map(Substring.init) }
 }

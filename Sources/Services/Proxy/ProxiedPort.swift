@@ -2,7 +2,7 @@ import Base
 import Gossip
 
 /// One port of a Service as a machine serves it.
-struct ProxiedPort {
+struct ProxiedPort: Equatable {
     /// Where a connection may end.
     struct Target: Hashable {
         var address: String
@@ -10,7 +10,20 @@ struct ProxiedPort {
     }
 
     /// How many endpoints a plain port may have: each position takes a chain.
-    private static let plainMax = 16
+    static let plainMax = 16
+
+    /// Where clients connect.
+    struct Frontend: Hashable {
+        enum Kind: Comparable {
+            case cluster, fixed, balanced, node
+        }
+
+        var kind: Kind
+        /// Empty for a node port.
+        var address: String
+        /// As the rules' maps know it.
+        var key: String
+    }
 
     var clusterIP: String
     /// Addresses of the outside world, each with this port.
@@ -34,6 +47,17 @@ struct ProxiedPort {
     var local: [Target] = []
     /// Endpoints that flows may go on to; empty unless the port is one of UDP.
     var datagramTargets: Set<String> = []
+
+    var frontends: [Frontend] {
+        func at(_ addresses: [String], _ kind: Frontend.Kind) -> [Frontend] {
+            addresses.filter { IPv4Address($0) != nil }.map {
+                Frontend(kind: kind, address: $0, key: "\($0) . \(self.protocol) . \(number)")
+            }
+        }
+        let node = Frontend(kind: .node, address: "", key: "\(self.protocol) . \(nodePort)")
+        return at([clusterIP], .cluster) + at(external.fixed, .fixed)
+            + at(external.balanced, .balanced) + (nodePort > 0 ? [node] : [])
+    }
 
     /// Whether the port can be reached from outside the cluster.
     var isExternal: Bool {

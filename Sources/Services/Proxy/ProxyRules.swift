@@ -50,10 +50,11 @@ package struct DatagramTargets: Sendable, Equatable {
     init(_ ports: [ProxiedPort]) {
         for port in ports where !port.datagramTargets.isEmpty {
             let targets = port.datagramTargets
-            for address in [port.clusterIP] + port.external.fixed + port.external.balanced {
-                endpoints["\(address):\(port.number)"] = targets
+            for frontend in port.frontends {
+                let number = frontend.kind == .node ? port.nodePort : port.number
+                // Two ports may want one address, and either may have it.
+                endpoints["\(frontend.address):\(number)", default: []].formUnion(targets)
             }
-            if port.nodePort > 0 { endpoints[":\(port.nodePort)"] = targets }
         }
     }
 

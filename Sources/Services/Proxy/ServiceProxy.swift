@@ -1,7 +1,8 @@
 package import Base
 package import Gossip
 
-/// Turns the assignment table into the nftables rules that give Services their addresses.
+/// What the rules that give Services their addresses depend on. A copy is cheap, and tells cheaply
+/// which Services differ from those of an earlier one; ``ProxyTable`` makes the rules.
 package struct ServiceProxy: Sendable, Equatable {
     /// What a machine's rules depend on besides the assignment table.
     package struct Configuration: Sendable, Equatable {
@@ -16,11 +17,13 @@ package struct ServiceProxy: Sendable, Equatable {
         }
     }
 
-    private let configuration: Configuration
+    let configuration: Configuration
     private let machine: MachineName
-    private var services: [AssignmentKey: ServiceAssignment] = [:]
+    private var services = HashTrie<AssignmentKey, ServiceAssignment>()
     /// What the assignment table says of Pods that Services select.
-    private var pods: [AssignmentKey: AssignmentValue] = [:]
+    private var pods = HashTrie<AssignmentKey, AssignmentValue>()
+    /// Their names by Service, sorted.
+    private var members = HashTrie<AssignmentKey, [String]>()
     /// The Services that have an address from a load balancer.
     private var balanced: Set<AssignmentKey> = []
     private var zones: [String: String] = [:]
@@ -38,8 +41,8 @@ package struct ServiceProxy: Sendable, Equatable {
             let old = services[entry.key]
             services[entry.key] = entry.service
             if entry.service?.externalAddresses.balanced.isEmpty == false {
-                balanced.insert(entry.key)
-            } else {
+                if !balanced.contains(entry.key) { balanced.insert(entry.key) }
+            } else if balanced.contains(entry.key) {
                 balanced.remove(entry.key)
             }
             return old != entry.service
@@ -50,6 +53,12 @@ package struct ServiceProxy: Sendable, Equatable {
             guard old != new else { return false }
             pods[entry.key] = new
             let namespace = entry.key.namespace
+            let (before, after) = (Set(old?.pod?.services ?? []), Set(new?.pod?.services ?? []))
+            for name in before.symmetricDifference(after) {
+                members.set(
+                    entry.key.name, isListed: after.contains(name),
+                    under: .service(namespace, name))
+            }
             return mayServe(old?.pod, namespace) || mayServe(new?.pod, namespace)
         }
     }
@@ -76,110 +85,79 @@ package struct ServiceProxy: Sendable, Equatable {
         isSilent ? silentNodes.insert(node).inserted : silentNodes.remove(node) != nil
     }
 
-    package var rules: ProxyRules {
-        let selected = selectedPods
-        let ports = proxiedPorts(selected)
-        let script = ProxyScript(ports: ports, configuration: configuration)
-        return ProxyRules(
-            script: script.text, datagramTargets: DatagramTargets(ports),
-            healthChecks: healthChecks(selected))
-    }
+    /// All rules, for a kernel whose state is unknown.
+    package var rules: ProxyRules { ProxyTable(self).rules }
 
     package var balancedAddresses: [BalancedAddress] {
-        // Only for those that need it, since it runs on the daemon's loop.
-        let local: Set<AssignmentKey> = balanced.filter {
-            services[$0]?.keepsExternalTraffic == true
-        }
-        var selected: Selection = [:]
-        if !local.isEmpty {
-            for (key, value) in pods {
-                guard let pod = value.pod else { continue }
-                for name in pod.services where local.contains(.service(key.namespace, name)) {
-                    selected[.service(key.namespace, name), default: []].append(pod)
-                }
-            }
-        }
-        return balanced.sorted().flatMap { key -> [BalancedAddress] in
+        balanced.sorted().flatMap { key -> [BalancedAddress] in
             guard let service = services[key], service.isProxied else { return [] }
-            let serving: [ServiceEndpoint] =
-                local.contains(key) ? endpoints(key, service, selected) : []
+            // Only for those that need it, since it runs on the daemon's loop.
+            let isLocal: Bool = service.keepsExternalTraffic
+            let serving: [ServiceEndpoint] = isLocal ? endpoints(key, service) : []
             let best: [ServiceEndpoint] =
                 serving.contains(where: \.isReady) ? serving.filter(\.isReady) : serving
-            let nodes: Set<MachineName>? = local.contains(key) ? Set(best.compactMap(\.node)) : nil
+            let nodes: Set<MachineName>? = isLocal ? Set(best.compactMap(\.node)) : nil
             return service.externalAddresses.balanced.compactMap { IPv4Address($0) }
                 .map { BalancedAddress($0, service: key, nodes: nodes) }
         }
     }
 
-    /// Pods by the Services that select them.
-    private typealias Selection = [AssignmentKey: [PodAssignment]]
-
-    private var selectedPods: Selection {
-        var selected: Selection = [:]
-        for key in pods.keys.sorted() {
-            guard let pod = pods[key]?.pod else { continue }
-            for service in pod.services {
-                selected[.service(key.namespace, service), default: []].append(pod)
+    /// The Services whose rules may differ from those of an earlier copy, or all of them.
+    func services(changedSince old: ServiceProxy?) -> Set<AssignmentKey> {
+        var keys: Set<AssignmentKey> = []
+        func note(_ key: AssignmentKey, _ value: AssignmentValue?) {
+            for name in value?.pod?.services ?? [] { keys.insert(.service(key.namespace, name)) }
+        }
+        guard let old else {
+            services.visit { key, _ in keys.insert(key) }
+            return keys
+        }
+        keys = services.keys(differingFrom: old.services)
+        for key in pods.keys(differingFrom: old.pods) {
+            note(key, pods[key])
+            note(key, old.pods[key])
+        }
+        guard zones != old.zones || silentNodes != old.silentNodes else { return keys }
+        // Nodes change rarely, so there is no index by node.
+        let nodes = silentNodes.symmetricDifference(old.silentNodes)
+        pods.visit { key, value in
+            if value.pod.map({ nodes.contains($0.node) }) == true { note(key, value) }
+        }
+        let areZonesNew = zones != old.zones
+        services.visit { key, service in
+            if !service.manualEndpoints.isEmpty || areZonesNew && service.distribution != .even {
+                keys.insert(key)
             }
         }
-        return selected
+        return keys
     }
 
     private func endpoints(
-        _ key: AssignmentKey, _ service: ServiceAssignment, _ selected: Selection
+        _ key: AssignmentKey, _ service: ServiceAssignment
     ) -> [ServiceEndpoint] {
-        ServiceEndpoint.endpoints(of: service, named: key.name, pods: selected[key] ?? [])
+        let selected = (members[key] ?? []).compactMap { pods[.pod(key.namespace, $0)]?.pod }
+        return ServiceEndpoint.endpoints(of: service, named: key.name, pods: selected)
             .filter { IPv4Address($0.address) != nil }
     }
 
-    private func healthChecks(_ selected: Selection) -> [HealthCheck] {
-        services.filter { $0.value.healthCheckPort > 0 && $0.value.isProxied }
-            .sorted { $0.key < $1.key }.map { key, service in
-                let local = endpoints(key, service, selected)
-                    .filter { $0.isReady && $0.node == machine }
-                return HealthCheck(
-                    namespace: key.namespace, name: key.name, port: service.healthCheckPort,
-                    localEndpoints: Set(local.map(\.address)).count)
-            }
+    func healthCheck(of key: AssignmentKey) -> HealthCheck? {
+        guard let service = services[key], service.healthCheckPort > 0, service.isProxied
+        else { return nil }
+        let local = endpoints(key, service).filter { $0.isReady && $0.node == machine }
+        return HealthCheck(
+            namespace: key.namespace, name: key.name, port: service.healthCheckPort,
+            localEndpoints: Set(local.map(\.address)).count)
     }
 
-    /// Every port of every Service with an address, in a fixed order.
-    private func proxiedPorts(_ selected: Selection) -> [ProxiedPort] {
+    /// None unless the Service has an address.
+    func ports(of key: AssignmentKey) -> [ProxiedPort] {
+        guard let service = services[key], service.isProxied, let address = service.clusterIP,
+            IPv4Address(address) != nil
+        else { return [] }
         let choice = EndpointChoice(machine: machine, zones: zones, silentNodes: silentNodes)
-        var claims = AddressClaims()
-        return services.keys.sorted().flatMap { key -> [ProxiedPort] in
-            guard let service = services[key], service.isProxied, let address = service.clusterIP,
-                IPv4Address(address) != nil
-            else { return [] }
-            let endpoints = endpoints(key, service, selected)
-            return service.ports.compactMap { port in
-                claims.claim(
-                    ProxiedPort(
-                        port, of: service, clusterIP: address, endpoints: endpoints,
-                        choice: choice))
-            }
+        let endpoints = endpoints(key, service)
+        return service.ports.map {
+            ProxiedPort($0, of: service, clusterIP: address, endpoints: endpoints, choice: choice)
         }
-    }
-}
-
-/// Sees to it that each address and port leads to one Service: a key twice would void the whole
-/// script. A Service that was deleted and made again under another name may share its address
-/// with the old row for a moment, and nobody keeps users from naming an outside address twice.
-private struct AddressClaims {
-    private var taken: Set<String> = []
-
-    /// The port with the addresses that are still free, or nil when its own is not.
-    mutating func claim(_ port: ProxiedPort) -> ProxiedPort? {
-        guard claim(port.clusterIP, port) else { return nil }
-        var port = port
-        port.external.fixed = port.external.fixed.filter { claim($0, port) }
-        port.external.balanced = port.external.balanced.filter { claim($0, port) }
-        if !taken.insert("\(port.protocol) \(port.nodePort)").inserted { port.nodePort = 0 }
-        return port
-    }
-
-    private mutating func claim(_ address: String, _ port: ProxiedPort) -> Bool {
-        IPv4Address(address) != nil
-            && taken.insert("\(address) \(port.protocol) \(port.number)").inserted
     }
 }
