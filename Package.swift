@@ -75,6 +75,7 @@ func tests(_ name: String, uses names: [String], exclude: [String] = []) -> Targ
 
 // docs/internals/architecture.md describes each target. A target uses only those above it.
 var targets: [Target] = [
+    .systemLibrary(name: "CMalloc"),
     .systemLibrary(name: "CSodium", pkgConfig: "libsodium"),
     .systemLibrary(name: "CZlib"),
     .target(name: "CEmptyICUData"),
@@ -122,7 +123,8 @@ var targets: [Target] = [
     library(
         "DaemonProcess",
         uses: [
-            "AddOns", "ClusterSetup", "ContainerRuntime", "HostNetwork", "PeerTransport", "YAML",
+            "AddOns", "CMalloc", "ClusterSetup", "ContainerRuntime", "HostNetwork",
+            "PeerTransport", "YAML",
         ]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
     library("NodeSetup", uses: ["ClusterAdmin"], with: [unoptimized]),

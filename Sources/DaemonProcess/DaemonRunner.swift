@@ -36,6 +36,7 @@ package struct DaemonRunner: Sendable {
     package func run() async throws(ShellError) {
         let logger = makeLogger()
         FileLimit.raise()
+        HeapTrimmer.start()
         ProcessPriority.raise(niceness: configuration.niceness, logger)
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         let identity = try directory.read()

@@ -21,7 +21,7 @@ import Testing
         "Foundation", "FoundationEssentials", "Glibc", "Dispatch", "Synchronization", "NIOCore",
         "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOWebSocket", "NIOTLS", "NIOSSL",
         "NIOConcurrencyHelpers", "X509", "SwiftASN1", "Crypto", "Logging", "SwiftProtobuf",
-        "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "Yams", "CZlib",
+        "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "Yams", "CZlib", "CMalloc",
     ]
 
     private static let allowed: [String: [String]] = allowedInCores.merging(
