@@ -10,9 +10,13 @@ package struct APIBench: Sendable {
     private let isQuick: Bool
     private let directory: String
     private let kubernetes: String?
+    private let usesTokens: Bool
 
-    /// - Parameter kubernetes: the folder with its programs.
-    package init(isQuick: Bool, directory: String, kubernetes: String?) {
+    /// - Parameters:
+    ///   - kubernetes: the folder with its programs.
+    ///   - usesTokens: false for an administrator's client certificate.
+    package init(isQuick: Bool, directory: String, kubernetes: String?, usesTokens: Bool) {
+        self.usesTokens = usesTokens
         self.isQuick = isQuick
         self.directory = directory
         self.kubernetes = kubernetes
@@ -25,6 +29,8 @@ package struct APIBench: Sendable {
         var subject: LoadSettings.Subject
         var connections: Int
         var clientsOfEach = 1
+        /// Whatever the others use.
+        var usesCertificate = false
         /// At least so many times the rate of Kubernetes.
         var factor = 0.0
         /// What Kubernetes once reached: a rate, and its 99th percentile where that is known.
@@ -35,7 +41,7 @@ package struct APIBench: Sendable {
     private static let lines = [
         Line(
             name: "GET of 1.7 KB, 32 connections", operation: .read, subject: .document,
-            connections: 32, factor: 6, recorded: (5_560, 19)),
+            connections: 32, factor: 8, recorded: (5_560, 19)),
         Line(
             name: "LIST of 500 Pods, 4 connections", operation: .read, subject: .podList,
             connections: 4, factor: 5, recorded: (88, nil)),
@@ -44,10 +50,10 @@ package struct APIBench: Sendable {
             connections: 1, factor: 3, recorded: (789, nil)),
         Line(
             name: "POST of a ConfigMap, 16 connections", operation: .write, subject: .configMap,
-            connections: 16, factor: 5, recorded: (2_206, nil)),
+            connections: 16, factor: 6, recorded: (2_206, nil)),
         Line(
             name: "POST of a Pod, 16 connections", operation: .write, subject: .pod,
-            connections: 16, factor: 5, recorded: (1_185, nil)),
+            connections: 16, factor: 6, recorded: (1_185, nil)),
     ]
 
     private static let selection = Line(
@@ -61,6 +67,7 @@ package struct APIBench: Sendable {
         defer { print(table.text) }
         try await withClusters(of: 1, hasPeer: true) { clusters in
             try measureWatchDelay(clusters, &table)
+            if usesTokens { try measureTokenCost(clusters[0], &table) }
             try measureRates(clusters, &table)
         }
         try await withClusters(of: 1, hasPeer: true) { try measureMemory($0, &table) }
@@ -95,7 +102,22 @@ package struct APIBench: Sendable {
                 try KubernetesServers(
                     programs: kubernetes, machine: next, network: network, folder: folder))
         }
-        try body(all.map { BenchCluster(servers: $0, network: network, folder: folder) })
+        try body(
+            all.map {
+                var cluster = BenchCluster(servers: $0, network: network, folder: folder)
+                if usesTokens { try cluster.requestToken() }
+                return cluster
+            })
+    }
+
+    private func measureTokenCost(_ cluster: BenchCluster, _ table: inout FigureTable) throws {
+        var administrator = cluster
+        administrator.token = nil
+        let found = try measure(Self.lines[0], [cluster, administrator])
+        table.append(
+            Figure(
+                "GET with a token, of the rate with an administrator's certificate", .ratio,
+                found[0].rate / found[1].rate, bound: .atLeast(0.9)))
     }
 
     private func measureRates(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
@@ -179,7 +201,8 @@ package struct APIBench: Sendable {
     ) throws {
         let line = Line(
             name: "memory of 10,000 watches, \(share) a connection", operation: .write,
-            subject: .watched, connections: 10_000 / share, clientsOfEach: share)
+            subject: .watched, connections: 10_000 / share, clientsOfEach: share,
+            usesCertificate: true)
         tellProgress("\(line.name)…")
         let daemon = cluster.servers.processes[0]
         let before = try daemon.settledBytes()
@@ -190,11 +213,11 @@ package struct APIBench: Sendable {
                 bound: .atMost(200e6)))
     }
 
-    /// Three voters in turns with one. None is paused, since three would elect anew afterwards.
+    /// Three voters in turns with one.
     private func measureVoters(_ clusters: [BenchCluster], _ table: inout FigureTable) throws {
         for cluster in clusters { try cluster.makeListed() }
         for line in Self.lines {
-            let found = try measure(line, clusters, isPausing: false)
+            let found = try measure(line, clusters)
             table.append(Figure("three voters: \(line.name)", .perSecond, found[0].rate))
             table.append(
                 Figure(
@@ -211,21 +234,11 @@ package struct APIBench: Sendable {
         var rate, median, slowest, processor: Double
     }
 
-    /// The medians of rounds in which the clusters take turns, while all others are paused.
-    private func measure(
-        _ line: Line, _ clusters: [BenchCluster], isPausing: Bool = true
-    ) throws -> [Finding] {
+    /// The medians of rounds in which the clusters take turns.
+    private func measure(_ line: Line, _ clusters: [BenchCluster]) throws -> [Finding] {
         tellProgress("\(line.name)…")
-        let everybody = clusters.map(\.servers)
-        defer { for servers in everybody { servers.setPaused(false) } }
         let rounds = try (0..<(isQuick ? 3 : 5)).map { _ in
-            try clusters.map { cluster in
-                if isPausing, everybody.count > 1 {
-                    for servers in everybody { servers.setPaused(true) }
-                }
-                cluster.servers.setPaused(false)
-                return try load(line, cluster)
-            }
+            try clusters.map { try load(line, $0) }
         }
         return clusters.indices.map { index in
             func median(_ figure: (Finding) -> Double) -> Double {
@@ -241,6 +254,7 @@ package struct APIBench: Sendable {
     private func load(_ line: Line, _ cluster: BenchCluster) throws -> Finding {
         var settings = try cluster.settings(line.operation, line.subject, line.connections)
         settings.clients *= line.clientsOfEach
+        if !line.usesCertificate { settings.token = cluster.token }
         settings.seconds = isQuick ? 1 : 2
         let before = cluster.servers.processorSeconds
         let result = try cluster.network.load(settings, in: cluster.folder)
@@ -259,6 +273,14 @@ private struct BenchCluster {
     let servers: any RaftServers
     let network: BenchNetwork
     let folder: String
+    /// What measured requests authenticate with; nil for the certificate.
+    var token: String?
+
+    mutating func requestToken() throws {
+        var settings = try settings(.write, .pod, 1)
+        settings.wantsToken = true
+        token = try network.load(settings, in: folder).token
+    }
 
     /// Of all processes.
     var residentBytes: Double {

@@ -16,10 +16,6 @@ extension RaftServers {
     /// Of all members together.
     var processorSeconds: Double { processes.compactMap(\.processorSeconds).reduce(0, +) }
     func stop() { for process in processes { process.stop() } }
-    /// Servers that are paused leave the processors to others.
-    func setPaused(_ isPaused: Bool) {
-        for process in processes { kill(process.identifier, isPaused ? SIGSTOP : SIGCONT) }
-    }
 }
 
 /// Real daemons, each with its own namespace and data folder, and without a container runtime.

@@ -86,11 +86,16 @@ struct BenchAPICommand: AsyncParsableCommand {
                 + "in PATH. Needs kubectl.", valueName: "folder"), completion: .directory)
     var kubernetes: String?
 
+    @Flag(help: "Authenticate with an administrator's certificate, not a ServiceAccount token.")
+    var certificate = false
+
     @Option(help: "A directory on the disk to measure; its contents are removed at the end.")
     var directory = "/var/tmp"
 
     func run() async throws {
-        let bench = APIBench(isQuick: options.quick, directory: directory, kubernetes: kubernetes)
+        let bench = APIBench(
+            isQuick: options.quick, directory: directory, kubernetes: kubernetes,
+            usesTokens: !certificate)
         try await options.run(bench.run)
     }
 }

@@ -34,13 +34,16 @@ package struct ClientIdentity: Codable, Sendable {
     }
 
     /// For connections to the API and to the links between machines.
-    func makeTLS(offering protocols: [String] = []) throws -> NIOSSLContext {
+    func makeTLS(
+        offering protocols: [String] = [], isAnonymous: Bool = false
+    ) throws -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.applicationProtocols = protocols
         configuration.minimumTLSVersion = .tlsv13
         configuration.certificateVerification = .noHostnameVerification
         configuration.trustRoots = .certificates(
             try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8)))
+        guard !isAnonymous else { return try NIOSSLContext(configuration: configuration) }
         configuration.certificateChain =
             try NIOSSLCertificate
             .fromPEMBytes(Array(certificatePEM.utf8)).map { .certificate($0) }

@@ -25,7 +25,7 @@ package struct KubernetesLoad: LoadProtocol {
             case .selection: "/api/v1/pods?labelSelector=app%3Dchosen"
             case .configMap, .document, .pod, .watched, .namespace: "\(path)/\(prefix)0"
             }
-        let host = "host: \(settings.host)\r\n"
+        let host = "host: \(settings.host)\r\n" + settings.authorization
         question = "GET \(object) HTTP/1.1\r\n\(host)accept: application/json\r\n\r\n"
         let head =
             "POST \(path) HTTP/1.1\r\n\(host)content-type: application/json\r\ncontent-length: "

@@ -15,6 +15,11 @@ package struct LoadClient: Sendable {
 
     /// Connects, keeps the server busy for the time that the settings say, and tells what it did.
     package func run() async throws -> LoadResult {
+        if settings.wantsToken == true {
+            return LoadResult(
+                operations: 0, failures: 0, seconds: 0, median: 0, percentile99: 0,
+                processorSeconds: 0, token: try await TokenSetup(settings).run())
+        }
         if settings.subject == .watched { return try await WatchLoad(settings: settings).run() }
         if let count = settings.countOfEach {
             return try await CountedLoad(settings: settings, countOfEach: count).run()
@@ -22,7 +27,7 @@ package struct LoadClient: Sendable {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let loop = group.next()
         let settings = settings
-        let tls = try settings.identity?.makeTLS()
+        let tls = try settings.identity?.makeTLS(isAnonymous: settings.token != nil)
         let meter = try await loop.submit { NIOLoopBound(LoadMeter(), eventLoop: loop) }.get()
         var channels: [any Channel] = []
         for number in 0..<settings.connections {

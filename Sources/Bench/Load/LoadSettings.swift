@@ -49,6 +49,12 @@ package struct LoadSettings: Codable, Sendable {
     package var run = ""
     /// Nil for a server without TLS.
     package var identity: ClientIdentity?
+    /// Sent in place of the identity's certificate.
+    package var token: String?
+    /// Makes no load, but gets a ``LoadResult/token``.
+    package var wantsToken: Bool?
+
+    var authorization: String { token.map { "authorization: Bearer \($0)\r\n" } ?? "" }
 
     package init(server: Server, operation: Operation, host: String, port: Int) {
         self.server = server
@@ -68,6 +74,7 @@ package struct LoadResult: Codable, Sendable {
     package var percentile99: Double
     /// Processor seconds that the client used, out of `seconds` of time.
     package var processorSeconds: Double
+    package var token: String?
 
     package var rate: Double { seconds > 0 ? Double(operations) / seconds : 0 }
 }

@@ -27,12 +27,14 @@ struct WatchLoad {
                 return told
             }.get()
         }
-        let writer = try await settings.connect(on: loop, tls: settings.identity?.makeTLS()) {
+        let hasToken = settings.token != nil
+        let plain = try settings.identity?.makeTLS(isAnonymous: hasToken)
+        let writer = try await settings.connect(on: loop, tls: plain) {
             EventHandler(meter: meter.value, reads: .answers)
         }
         _ = try await send(write("POST", Self.path, round: 0), to: writer, awaiting: 1)
         let share = settings.clients / settings.connections
-        let tls = try settings.identity?.makeTLS(offering: share > 1 ? ["h2"] : [])
+        let tls = share > 1 ? try settings.identity?.makeTLS(offering: ["h2"]) : plain
         for _ in 0..<settings.connections {
             // The server takes more than a hundred streams once its settings are acknowledged, and
             // sends them unasked.
@@ -65,6 +67,7 @@ struct WatchLoad {
         let value = "\(round)-" + String(decoding: Self.mark, as: UTF8.self)
         let body = #"{"metadata":{"name":"\#(name)"},"data":{"value":"\#(value)"}}"#
         let head = "\(method) \(path) HTTP/1.1\r\nhost: \(settings.host)\r\n"
+            + settings.authorization
             + "content-type: application/json\r\ncontent-length: \(body.utf8.count)\r\n\r\n"
         return ByteBuffer(string: head + body)
     }
@@ -73,7 +76,8 @@ struct WatchLoad {
     private func watches(_ count: Int) -> ByteBuffer {
         let path = "\(Self.path)?watch=1&fieldSelector=metadata.name%3D\(name)"
         guard count > 1 else {
-            return ByteBuffer(string: "GET \(path) HTTP/1.1\r\nhost: \(settings.host)\r\n\r\n")
+            let headers = "host: \(settings.host)\r\n" + settings.authorization
+            return ByteBuffer(string: "GET \(path) HTTP/1.1\r\n\(headers)\r\n")
         }
         // `GET` and `https` of HPACK's table, then a path and an authority that are spelled out.
         let headers = [0x82, 0x87, 0x04] + HTTP2Frame.headerText(path) + [0x01]
