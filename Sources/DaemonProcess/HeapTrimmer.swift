@@ -8,7 +8,7 @@ import HostSystem
 /// the less readily the larger the blocks that it has seen.
 enum HeapTrimmer {
     private static let period: DispatchTimeInterval = .seconds(5)
-    /// The daemon's CPU time between two trims: at least this, and so many times what the last took.
+    /// The daemon's CPU time between trims: at least this, and so many times what the last took.
     private static let workMin: Span = .milliseconds(100)
     private static let workPerTrim: Int64 = 200
     /// Larger blocks are mapped one by one. Most list responses stay below it.

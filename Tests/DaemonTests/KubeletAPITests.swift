@@ -35,6 +35,7 @@ import Testing
     @Test func `streams need a container or a Pod that runs`() throws {
         var machine = try machineWithPod()
         machine.startRuntime()
+        machine.wake(after: .milliseconds(50))
         for (stream, words) in [
             ("exec", "container not found (\"c\")\n"),
             ("attach", "container c not found in pod a_default\n"),

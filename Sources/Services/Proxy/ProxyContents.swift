@@ -55,7 +55,8 @@ struct ProxyContents {
         if hasAffinity, !old.hasAffinity {
             lines.append(
                 "add map \(Self.table) clients { "
-                    + "type ipv4_addr . ipv4_addr . inet_proto . mark : mark; flags dynamic, timeout; }"
+                    + "type ipv4_addr . ipv4_addr . inet_proto . mark : mark; "
+                    + "flags dynamic, timeout; }"
             )
         }
         lines += Self.block(
