@@ -7,11 +7,11 @@ import PKI
 /// connection's event loop.
 final class HTTPConnection {
     let channel: any Channel
-    private let trust: MachineTrust
+    private let trust: MachineTrust?
     private var known: ConnectionIdentity?
 
     /// - Parameter identity: who the client is, where the transport says so by itself.
-    init(_ channel: any Channel, trust: MachineTrust, identity: ConnectionIdentity?) {
+    init(_ channel: any Channel, trust: MachineTrust?, identity: ConnectionIdentity?) {
         self.channel = channel
         self.trust = trust
         known = identity
@@ -27,7 +27,7 @@ final class HTTPConnection {
             return .refused
         }
         let certificate = channel.pipeline.syncOperations.peerCertificate
-        let identity = certificate.map { trust.identify($0, on: channel) } ?? .anonymous
+        let identity = certificate.flatMap { trust?.identify($0, on: channel) } ?? .anonymous
         known = identity
         return identity
     }

@@ -91,12 +91,13 @@ package struct HTTPLimits: Sendable {
 /// Accepts connections and turns their bytes into requests; it decides nothing.
 package struct HTTPServer: Sendable {
     private let group: any EventLoopGroup
-    private let trust: MachineTrust
+    /// Nil for a server of plain HTTP alone.
+    private let trust: MachineTrust?
     private let gauge: ConnectionGauge
     private let pipeline: HTTPPipeline
 
     package init(
-        group: any EventLoopGroup, receiver: any HTTPRequestReceiver, trust: MachineTrust,
+        group: any EventLoopGroup, receiver: any HTTPRequestReceiver, trust: MachineTrust?,
         limits: HTTPLimits = HTTPLimits()
     ) {
         self.group = group
@@ -136,7 +137,7 @@ package struct HTTPServer: Sendable {
                 guard gauge.admit(channel) else { return channel.close() }
                 return channel.eventLoop.makeCompletedFuture {
                     let connection = HTTPConnection(channel, trust: trust, identity: identity)
-                    guard identity == nil else {
+                    guard identity == nil, let trust else {
                         return try pipeline.addVersion1(to: channel, connection)
                     }
                     // Certificates are judged with the first request, which is then answered.
