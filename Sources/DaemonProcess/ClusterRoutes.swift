@@ -70,6 +70,8 @@ package struct ClusterRoutes: Sendable {
             }
         case (.POST, ClusterJoin.joinPath):
             onLoop(exchange) { try admit(request.body, with: $0, $1) }
+        // The API authorizes it first.
+        case (.GET, DaemonShell.gossipPath): return false
         case (.GET, Self.usagePath) where request.isFromMachine:
             onLoop(exchange) { ($0.core.usageReport?.json ?? [:]).bytes }
         default:

@@ -177,12 +177,14 @@ extension DaemonShell {
         if let certificate = member.certificate { sealer.learn(certificate, at: .now) }
         logger.info(
             "member \(member.name) is \(member.status)", metadata: ["at": "\(member.address)"])
+        gossipHistory.note(member.name, member.status, at: .now)
         if !member.isLive { links?.disconnect(member.name) }
         noteMembers()
     }
 
     private func onMemberForgotten(_ name: MachineName) {
         logger.info("member \(name) was dropped from the member list")
+        gossipHistory.forget(name)
         noteMembers()
     }
 
@@ -257,6 +259,7 @@ extension DaemonShell {
 
     func respond(_ ticket: Ticket, _ response: APIResponse) {
         guard let client = exchanges.removeValue(forKey: ticket) else { return }
+        if response.code == 404, serveDiagnostics(to: client) { return }
         auditor?.write(client.audit?.completed(response, at: .now))
         client.exchange.respond(response)
     }

@@ -69,6 +69,8 @@ actor DaemonShell {
     var identityAnswers: [Ticket: @Sendable (isolated DaemonShell, StatusError?) -> Void] = [:]
     var isRemoved = false
     var metrics = ShellMetrics()
+    var gossipHistory: GossipHistory = GossipHistory()
+    var gossipWatchCount: Int = 0
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)
