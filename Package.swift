@@ -79,6 +79,7 @@ var targets: [Target] = [
     .systemLibrary(name: "CSodium", pkgConfig: "libsodium"),
     .systemLibrary(name: "CZlib"),
     .target(name: "CEmptyICUData"),
+    .target(name: "CDashboardPage", exclude: ["Page"]),
 
     // Cores: they decide, and do no I/O.
     library("Base", uses: []),
@@ -128,12 +129,14 @@ var targets: [Target] = [
         ]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
     library("NodeSetup", uses: ["ClusterAdmin"], with: [unoptimized]),
+    library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),
 
     library("Bench", uses: ["ClusterAdmin", "Simulator"]),
     library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
     .executableTarget(
         name: "podmesh",
-        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "NodeSetup"].map(dependency),
+        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "Dashboard", "NodeSetup"]
+            .map(dependency),
         swiftSettings: settings, linkerSettings: selfContained + stripped),
     .executableTarget(
         name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),
@@ -154,6 +157,7 @@ var targets: [Target] = [
     tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("Simulator", uses: ["Simulator"]),
     tests("Shell", uses: ["NodeSetup", "NIOEmbedded"]),
+    tests("Dashboard", uses: ["Dashboard"]),
     tests("Bench", uses: ["Bench"]),
     tests("Fuzz", uses: ["Fuzz"]),
     tests("FieldName", uses: ["APIResources"]),

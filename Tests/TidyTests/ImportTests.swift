@@ -14,7 +14,7 @@ import Testing
     private static let shells = [
         "HostSystem", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk", "ContainerRuntime",
         "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork", "ClusterSetup",
-        "DaemonProcess", "ClusterAdmin", "NodeSetup",
+        "DaemonProcess", "ClusterAdmin", "NodeSetup", "Dashboard",
     ]
 
     private static let libraries = [
@@ -22,6 +22,7 @@ import Testing
         "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOWebSocket", "NIOTLS", "NIOSSL",
         "NIOConcurrencyHelpers", "X509", "SwiftASN1", "Crypto", "Logging", "SwiftProtobuf",
         "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "Yams", "CZlib", "CMalloc",
+        "CDashboardPage",
     ]
 
     private static let allowed: [String: [String]] = allowedInCores.merging(
