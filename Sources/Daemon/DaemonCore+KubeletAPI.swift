@@ -31,6 +31,11 @@ extension DaemonCore {
             out.append(.serveMachineLogs(ticket, path: String(path.dropFirst("/logs".count))))
             return
         }
+        if plain.hasPrefix(DNSLookup.pathPrefix) {
+            let question = plain.dropFirst(DNSLookup.pathPrefix.count)
+            out.append(.respond(ticket, DNSLookup(zone: services.zone).response(to: question)))
+            return
+        }
         switch plain {
         case "/healthz", "/healthz/ping", "/healthz/syncloop":
             out.append(.respond(ticket, .text("ok")))

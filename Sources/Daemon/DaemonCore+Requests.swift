@@ -259,6 +259,9 @@ extension DaemonCore {
         case .openIDKeys:
             pending.remove(number)
             out.append(.serveOpenIDKeys(ticket))
+        case .gossip:
+            pending.remove(number)
+            out.append(.watchGossip(ticket))
         case .ask(let calls, let answers):
             ask(calls, answers, number, at: now, into: &out)
         }

@@ -74,6 +74,8 @@ package enum DaemonEffect: Sendable {
     indirect case sign(Ticket, SigningRequest)
     /// An authorized client wants the public keys that tokens are checked with.
     case serveOpenIDKeys(Ticket)
+    /// Streams the members and their changes to this client.
+    case watchGossip(Ticket)
     /// Ask a webhook about the write under that number: answer with `.webhookAnswered`.
     indirect case callWebhook(Ticket, WebhookCall)
     /// Ask a server that extends the API what it has; answer with `.extensionAnswered`.

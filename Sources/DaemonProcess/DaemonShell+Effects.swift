@@ -75,6 +75,7 @@ extension DaemonShell {
             gatherReports(of: machines).whenSuccess { self.deliver(.usage(Array($0.values))) }
         case .sign(let ticket, let request): sign(ticket, request)
         case .serveOpenIDKeys(let ticket): respond(ticket, openIDKeys)
+        case .watchGossip(let ticket): beginGossipWatch(ticket)
         case .callWebhook(let ticket, let call): ask(call, ticket)
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)
@@ -259,7 +260,6 @@ extension DaemonShell {
 
     func respond(_ ticket: Ticket, _ response: APIResponse) {
         guard let client = exchanges.removeValue(forKey: ticket) else { return }
-        if response.code == 404, serveDiagnostics(to: client) { return }
         auditor?.write(client.audit?.completed(response, at: .now))
         client.exchange.respond(response)
     }

@@ -48,7 +48,7 @@ struct GossipSource: Source {
     let pause: Duration = .milliseconds(100)
 
     func read(from client: APIClient, into sink: Sink) async throws {
-        let path: String = "/podmesh/v1/gossip?watch=true"
+        let path: String = "/podmesh/v1/gossip"
         try await client.stream(path, lineBytesMax: Self.objectBytesMax) { lines in
             try await sink(lines.map { ["type": "VIEW", "object": try JSON(parsing: $0)] })
         }

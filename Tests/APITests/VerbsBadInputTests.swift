@@ -299,7 +299,8 @@ struct VerbsBadInputTests {
                 answers += response.code >= 200 ? 1 : 0
             case .watch(var stream):
                 answers += stream.initialEvents(harness.store.snapshot).count >= 0 ? 1 : 0
-            case .commit, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .ask:
+            case .commit, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip,
+                .ask:
                 answers += 1
             }
         }

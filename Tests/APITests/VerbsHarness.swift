@@ -60,7 +60,7 @@ struct VerbsHarness {
                 let response = first ?? commit.response
                 guard commit.mustRepeat else { return response.finish(at: revision) }
                 first = response
-            case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys:
+            case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip:
                 throw HarnessError(what: "the request is answered by a stream")
             }
         }

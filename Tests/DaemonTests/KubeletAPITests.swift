@@ -50,6 +50,22 @@ import Testing
         }
     }
 
+    @Test func `a node tells its DNS response to those who may read its statistics`() throws {
+        var machine = try OneMachine()
+        machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-1"}}"#)
+        for _ in 0..<70 { machine.wake(after: .milliseconds(100)) }
+        let path = "/api/v1/nodes/machine-1/proxy/stats/dns/"
+        let found = machine.request(.get, path + "A/kubernetes.default.svc.cluster.local")
+        let json = try JSON(parsing: machine.responses[found]?.body ?? [])
+        #expect(json["records"] == ["A 10.96.0.1"])
+        let invalid = machine.request(.get, path + "MX/a")
+        #expect(machine.responses[invalid]?.code == 400)
+        for path in [path + "A/a", "/podmesh/v1/gossip"] {
+            let forbidden = machine.request(.get, path, as: "stranger")
+            #expect(machine.responses[forbidden]?.code == 403)
+        }
+    }
+
     @Test func `the summary tells of the machine and of the Pods that were measured`() {
         var statistics = MachineStatistics(time: WallTime(seconds: 1_700_000_000))
         statistics.machineStart = WallTime(seconds: 1_699_999_999)

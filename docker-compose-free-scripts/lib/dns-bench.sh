@@ -46,7 +46,7 @@ bench_dns() {
     fresh_cluster 1 "dns: {upstream: [127.0.0.1]}"
     server=$(address_of machine-1)
     work=$(mktemp --directory)
-    trap 'kill "$(cat "$work/pidfile")"; rm -rf "$work"; "$scripts/down" >/dev/null' EXIT
+    trap 'kill "$(cat "$work/pidfile")"; "$scripts/down" >/dev/null; rm -r "$work"' EXIT
     start_nsd
     kubectl run bench --image busybox -- sleep 90001 >/dev/null
     kubectl wait --for condition=Ready pod/bench >/dev/null

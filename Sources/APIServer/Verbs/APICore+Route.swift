@@ -48,6 +48,9 @@ extension APICore {
         case .openIDKeys:
             guard [.get, .head].contains(request.method) else { throw StatusError.methodNotAllowed }
             return .openIDKeys
+        case .gossip:
+            guard request.method == .get else { throw StatusError.methodNotAllowed }
+            return .gossip
         case .remote(let remote, _):
             return try evaluation.pass(to: remote)
         case .unknownResource:

@@ -42,6 +42,8 @@ package enum APIOutcome: Sendable {
     case metrics
     /// The public keys of the cluster's token issuer, as a JSON Web Key Set.
     case openIDKeys
+    /// A stream of this node's view of gossip.
+    case gossip
     /// Webhooks must be asked first. The daemon evaluates the request again with their answers.
     case ask([WebhookCall], WebhookAnswers)
 }
@@ -56,7 +58,7 @@ extension APIOutcome {
         case .commit(var commit):
             commit.response.auditAnnotations = annotations
             self = .commit(commit)
-        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .ask:
+        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip, .ask:
             break
         }
     }

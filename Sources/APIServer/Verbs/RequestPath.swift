@@ -38,6 +38,8 @@ enum RequestTarget: Sendable {
     case openIDConfiguration
     /// `/openid/v1/jwks`: those keys.
     case openIDKeys
+    /// `/podmesh/v1/gossip`
+    case gossip
     /// What another server answers for, with the parts of the path behind the version.
     case remote(RemoteAPI, [String])
     /// Below a group and version, but nothing that is served; with the parts behind the version.
@@ -128,6 +130,7 @@ extension RequestTarget {
         case ".well-known" where Array(rest) == ["openid-configuration"]:
             self = .openIDConfiguration
         case "openid" where Array(rest) == ["v1", "jwks"]: self = .openIDKeys
+        case "podmesh" where Array(rest) == ["v1", "gossip"]: self = .gossip
         case "openapi":
             self = Self.openAPI(rest)
         case "api":

@@ -60,7 +60,7 @@ extension World {
         // The clients of a simulation speak to the API.
         case .answerCall: break
         case .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
-            .serveOpenIDKeys(let ticket), .gatherUsage(let ticket, _, _):
+            .serveOpenIDKeys(let ticket), .watchGossip(let ticket), .gatherUsage(let ticket, _, _):
             answer(ticket, .response(APIResponse(code: 200, body: [])))
         case .measureUsage(let contacts):
             measureUsage(of: contacts.compactMap { numbers[$0.name] } + [number], for: machine)

@@ -256,7 +256,7 @@ def the_viewer_of_a_namespace_gets_that_and_a_message():
 @check
 def nodes_authorize_the_paths_of_the_dashboard():
     lookups = [f"/api/v1/nodes/{name}/proxy/stats/dns/A/web.{SPACE}" for name in SURVIVORS]
-    for path in ["/podmesh/v1/gossip?watch=true", *lookups]:
+    for path in ["/podmesh/v1/gossip", *lookups]:
         for user in [f"--kubeconfig={kubeconfig}", "--as=system:anonymous"]:
             kubectl("get", "--raw", path, user, code=1, err="Forbidden", timeout=10)
 

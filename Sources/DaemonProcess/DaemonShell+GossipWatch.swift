@@ -6,16 +6,10 @@ import HTTP
 import HostSystem
 import JSON
 import NIOCore
-import NIOHTTP1
-import NodeConfiguration
 import Objects
 import Raft
-import Services
 
-/// What the dashboard asks a node beyond the Kubernetes API. Both work without a quorum.
-///
-///     GET /podmesh/v1/gossip?watch=true                   members and their changes, as lines
-///     GET /api/v1/nodes/NAME/proxy/stats/dns/TYPE/NAME    that node's DNS response
+/// `GET /podmesh/v1/gossip`: the members and their changes, as lines. It needs no quorum.
 extension DaemonShell {
     static let gossipPath: String = ClusterRoutes.prefix + "gossip"
 
@@ -35,37 +29,14 @@ extension DaemonShell {
         var leader: MachineName?
     }
 
-    /// Takes over a request that the core has rejected with 404; false for any other path.
-    ///
-    /// The core authenticates and authorizes a request, and passes it on to the node that it
-    /// names, before it finds that it does not know the path. So this client may read it.
-    func serveDiagnostics(to client: ClientExchange) -> Bool {
-        guard client.request.head.method == .GET else { return false }
-        let (path, query): (String, String) = APIFront.split(client.request.head.uri)
-        let dnsPrefix: String = "/api/v1/nodes/\(configuration.name)/proxy/stats/dns/"
-        if path == Self.gossipPath, query == "watch=true" {
-            beginGossipWatch(for: client)
-        } else if path.hasPrefix(dnsPrefix) {
-            let lookup: DNSLookup = DNSLookup(zone: core.services.zone)
-            send(lookup.response(to: path.dropFirst(dnsPrefix.count)), to: client)
-        } else {
-            return false
-        }
-        return true
-    }
-
-    private func send(_ response: APIResponse, to client: ClientExchange) {
-        auditor?.write(client.audit?.completed(response, at: .now))
-        client.exchange.respond(response)
-    }
-
-    private func beginGossipWatch(for client: ClientExchange) {
+    func beginGossipWatch(_ ticket: Ticket) {
         guard gossipWatchCount < Self.gossipWatchesMax else {
             let error: StatusError = StatusError(
                 .tooManyRequests, "too many open gossip watches; close a dashboard",
                 retryAfterSeconds: 1)
-            return send(.status(error), to: client)
+            return respond(ticket, .status(error))
         }
+        guard let client = exchanges.removeValue(forKey: ticket) else { return }
         gossipWatchCount += 1
         if let audit = client.audit { auditor?.follow(audit, client.exchange) }
         client.exchange.beginStream(

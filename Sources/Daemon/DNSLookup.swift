@@ -7,6 +7,8 @@ import Services
 /// What a node's DNS server responds to a client outside the Pod network. Nothing is sent to an
 /// upstream server.
 struct DNSLookup {
+    /// Of the kubelet's pages.
+    static let pathPrefix: String = "/stats/dns/"
     private static let types: [Substring: DNSType] = ["A": .a, "PTR": .ptr, "SRV": .srv]
     private static let nameBytesMax: Int = 253
 
