@@ -22,16 +22,24 @@ import Testing
         (0..<count).map { .a([10, 0, 0, $0]) }
     }
 
-    private static func cache(_ response: [UInt8], expiry: Instant? = nil) -> DNSPacketCache {
+    private static func cache(_ response: [UInt8], aging: DNSCache.Aging? = nil) -> DNSPacketCache {
         var cache = DNSPacketCache()
         cache.insert(
-            response, to: query(), from: client, origin: .init(zoneVersion: 3, expiry: expiry))
+            response, to: query(), from: client, origin: .init(zoneVersion: 3, aging: aging))
         return cache
     }
 
     private static func ask(
         _ cache: DNSPacketCache, _ query: [UInt8] = query(), from client: IPv4Address = client,
         version: UInt64 = 3, turn: Int = 0, at now: Instant = .zero
+    ) -> [UInt8]? {
+        var cache = cache
+        return ask(updating: &cache, query, from: client, version: version, turn: turn, at: now)
+    }
+
+    private static func ask(
+        updating cache: inout DNSPacketCache, _ query: [UInt8] = query(),
+        from client: IPv4Address = client, version: UInt64 = 3, turn: Int = 0, at now: Instant
     ) -> [UInt8]? {
         var bytes: [UInt8] = []
         let hit = query.withUnsafeBytes {
@@ -52,15 +60,36 @@ import Testing
         }
     }
 
-    @Test func `another client, name, zone or second gets no response`() {
-        let expiry = Instant.zero + .seconds(1)
-        let cache = Self.cache(Self.response(Self.addresses(1)), expiry: expiry)
+    @Test func `another client, name or zone gets no response`() {
+        let cache = Self.cache(Self.response(Self.addresses(1)))
         #expect(Self.ask(cache) != nil)
         #expect(Self.ask(cache, from: IPv4Address(number: 2)) == nil)
         #expect(Self.ask(cache, Self.query(Self.name.uppercased())) == nil)
         #expect(Self.ask(cache, version: 4) == nil)
-        #expect(Self.ask(cache, at: expiry) == nil)
         #expect(Self.ask(cache, [0]) == nil)
+    }
+
+    @Test func `a forwarded response ages like that of the upstream cache`() throws {
+        let query = try DNSCodec.decodeQuery(Self.query())
+        var upstream = DNSCache(bytesMax: 1 << 20)
+        let received = try UpstreamResponse(Self.response(Self.addresses(2)), to: Self.query())
+        upstream.insert(received, to: UpstreamQuery(query), at: .zero)
+        func cached(at now: Instant, bytesMax: Int = 512) -> ([UInt8], DNSCache.Aging)? {
+            upstream.response(to: UpstreamQuery(query), at: now).map {
+                (
+                    $0.response.bytes(for: query, bytesMax: bytesMax, ageSeconds: $0.ageSeconds),
+                    $0.aging
+                )
+            }
+        }
+        let (first, aging) = try #require(cached(at: .zero + .milliseconds(300)))
+        var cache = Self.cache(first, aging: aging)
+        for milliseconds in [400, 999, 1_000, 1_500, 4_100, 4_999, 5_000] as [Int64] {
+            let now = Instant.zero + .milliseconds(milliseconds)
+            #expect(Self.ask(updating: &cache, turn: 1, at: now) == cached(at: now)?.0)
+        }
+        let (truncated, _) = try #require(cached(at: .zero, bytesMax: 70))
+        #expect(Self.ask(Self.cache(truncated, aging: aging)) == nil)
     }
 
     @Test func `a response of an older zone is not kept, and a newer one drops the others`() {

@@ -60,14 +60,13 @@ final class DNSForwarder: Sendable {
         }
     }
 
-    /// The response from the cache, and until when it stays the same.
-    func cached(_ query: DNSQuery, bytesMax: Int) -> (response: [UInt8], until: Instant)? {
+    func cached(_ query: DNSQuery, bytesMax: Int) -> (response: [UInt8], aging: DNSCache.Aging)? {
         let key = UpstreamQuery(query)
         guard let hit = state.withLockedValue({ $0.cache.response(to: key, at: .now) })
         else { return nil }
         statistics.withLockedValue { $0.cacheHits += 1 }
         let bytes = hit.response.bytes(for: query, bytesMax: bytesMax, ageSeconds: hit.ageSeconds)
-        return (bytes, hit.olderAt)
+        return (bytes, hit.aging)
     }
 
     /// Nil means that no server answered, or that there is none.

@@ -186,7 +186,7 @@ package final class DNSServer: Sendable {
         }
         guard admit(client) else { return conclude(nil, nil, or: .refused) }
         if let hit = forwarder.cached(query, bytesMax: limit) {
-            origin.expiry = hit.until
+            origin.aging = hit.aging
             return conclude(hit.response, origin, or: .serverFailure)
         }
         forwarder.forward(query, overStream: overStream, bytesMax: limit) {

@@ -21,6 +21,16 @@ package struct DNSCache: Sendable {
         }
     }
 
+    /// How to keep a copy of a cached response current.
+    package struct Aging: Sendable, Equatable {
+        /// When its TTLs next decrease.
+        var next: Instant
+        let end: Instant
+        let timeToLiveOffsets: [UInt16]
+        /// The offsets do not hold for a response that was truncated to less.
+        let messageBytes: Int
+    }
+
     private let generationBytesMax: Int
     private var young: Generation = Generation()
     private var old: Generation = Generation()
@@ -36,13 +46,18 @@ package struct DNSCache: Sendable {
 
     package mutating func response(
         to query: UpstreamQuery, at now: Instant
-    ) -> (response: UpstreamResponse, ageSeconds: UInt32, olderAt: Instant)? {
+    ) -> (response: UpstreamResponse, ageSeconds: UInt32, aging: Aging)? {
         let recent: Entry? = young.entries[query]
         guard let entry = recent ?? old.entries[query] else { return nil }
         let ageSeconds: UInt32 = UInt32(clamping: (now - entry.storedAt).milliseconds / 1_000)
         guard ageSeconds < entry.response.lifetimeSeconds else { return nil }
         if recent == nil { store(entry, for: query) }
-        return (entry.response, ageSeconds, entry.storedAt + .seconds(Int64(ageSeconds) + 1))
+        let aging: Aging = Aging(
+            next: entry.storedAt + .seconds(Int64(ageSeconds) + 1),
+            end: entry.storedAt + .seconds(Int64(entry.response.lifetimeSeconds)),
+            timeToLiveOffsets: entry.response.timeToLiveOffsets,
+            messageBytes: entry.response.messageBytes)
+        return (entry.response, ageSeconds, aging)
     }
 
     /// Does nothing with a response that may not be cached.

@@ -8,32 +8,45 @@ package struct DNSPacketCache: Sendable {
     /// Where a response came from, which tells how long it holds.
     package struct Origin: Sendable, Equatable {
         package var zoneVersion: UInt64
-        /// For a response that rests on the ``DNSCache``: when its TTLs next decrease.
-        package var expiry: Instant?
+        /// Nil for a response from the zone.
+        package var aging: DNSCache.Aging?
 
-        package init(zoneVersion: UInt64, expiry: Instant? = nil) {
+        package init(zoneVersion: UInt64, aging: DNSCache.Aging? = nil) {
             self.zoneVersion = zoneVersion
-            self.expiry = expiry
+            self.aging = aging
         }
     }
 
     private struct Entry: Sendable {
         /// The query without its ID, and then the response.
-        let bytes: [UInt8]
+        var bytes: [UInt8]
         let queryBytes: Int
         let client: IPv4Address
-        let expiry: Instant?
+        var aging: DNSCache.Aging?
         /// The response's address records, if there are several.
         let rotating: Range<Int>
+
+        /// Returns false once the response has expired.
+        mutating func age(to now: Instant) -> Bool {
+            guard let old = aging, old.next <= now else { return true }
+            guard now < old.end else { return false }
+            let seconds: Int64 = (now - old.next).milliseconds / 1_000 + 1
+            for offset in old.timeToLiveOffsets.map({ queryBytes + Int($0) }) {
+                let left: Int64 = Int64(bytes.timeToLive(at: offset)) - seconds
+                bytes.setTimeToLive(UInt32(clamping: left), at: offset)
+            }
+            aging?.next = old.next + .seconds(seconds)
+            return true
+        }
     }
 
     private var entries: [Int: Entry] = [:]
     private var version: UInt64 = 0
     private var sizeBytes: Int = 0
 
-    /// A full cache starts over. This is room for about 15,000 responses.
+    /// A full cache starts over. This is room for about 13,000 responses.
     private static let sizeBytesMax: Int = 4 << 20
-    private static let overheadBytes: Int = 160
+    private static let overheadBytes: Int = 200
     private static let idBytes: Int = 2
     /// How an A record for the question's name begins, and its size.
     private static let addressStart: [UInt8] = [0xC0, 12, 0, 1]
@@ -45,14 +58,15 @@ package struct DNSPacketCache: Sendable {
     /// cache was behind it; nil if there is none.
     ///
     /// - Parameter turn: chooses the first of several addresses.
-    package func respond(
+    package mutating func respond(
         to query: UnsafeRawBufferPointer, from client: IPv4Address, zoneVersion: UInt64, turn: Int,
         at now: Instant, write: (UnsafeRawBufferPointer) -> Void
     ) -> (code: Int, isForwarded: Bool)? {
         guard zoneVersion == version, query.count > Self.idBytes else { return nil }
         let question = UnsafeRawBufferPointer(rebasing: query[Self.idBytes...])
-        guard let entry = entries[Self.key(question, client)], entry.client == client,
-            entry.queryBytes == question.count, now < entry.expiry ?? .distantFuture
+        guard let index = entries.index(forKey: Self.key(question, client)),
+            entries.values[index].age(to: now), case let entry = entries.values[index],
+            entry.client == client, entry.queryBytes == question.count
         else { return nil }
         return entry.bytes.withUnsafeBytes { bytes in
             guard bytes.starts(with: question) else { return nil }
@@ -67,18 +81,19 @@ package struct DNSPacketCache: Sendable {
             send(first..<end)
             send(start..<first)
             send(end..<bytes.count)
-            return (Int(bytes[entry.queryBytes + 3] & 0xF), entry.expiry != nil)
+            return (Int(bytes[entry.queryBytes + 3] & 0xF), entry.aging != nil)
         }
     }
 
-    /// Does nothing with a response of the zone that needs a rotation which bytes cannot do.
+    /// Does nothing with a response that cannot be rotated or aged as bytes.
     package mutating func insert(
         _ response: [UInt8], to query: [UInt8], from client: IPv4Address, origin: Origin
     ) {
         guard origin.zoneVersion >= version, query.count > Self.idBytes,
-            response.count >= DNSCodec.headerBytes
+            response.count >= DNSCodec.headerBytes,
+            response.count == origin.aging?.messageBytes ?? response.count
         else { return }
-        let isRotated: Bool = origin.expiry == nil && response.integer(at: 6) > 1
+        let isRotated: Bool = origin.aging == nil && response.integer(at: 6) > 1
         guard
             let rotating = isRotated
                 ? Self.addresses(in: response) : response.count..<response.count
@@ -89,7 +104,7 @@ package struct DNSPacketCache: Sendable {
         let question: [UInt8] = Array(query[Self.idBytes...])
         let entry: Entry = Entry(
             bytes: question + response, queryBytes: question.count, client: client,
-            expiry: origin.expiry,
+            aging: origin.aging,
             rotating: question.count + rotating.lowerBound..<question.count + rotating.upperBound)
         let key: Int = question.withUnsafeBytes { Self.key($0, client) }
         let old: Entry? = entries.updateValue(entry, forKey: key)

@@ -8,7 +8,7 @@ package struct UpstreamResponse: Sendable {
     private var bytes: [UInt8]
     private let questionEnd: Int
     /// Where each record but OPT has its TTL, in the order of the message.
-    private var timeToLiveOffsets: [UInt16] = []
+    private(set) var timeToLiveOffsets: [UInt16] = []
     /// How long a cache may keep it; zero if not at all.
     package private(set) var lifetimeSeconds: UInt32 = 0
 
@@ -47,6 +47,8 @@ package struct UpstreamResponse: Sendable {
         let findings: Findings = try readRecords()
         lifetimeSeconds = lifetime(findings)
     }
+
+    var messageBytes: Int { bytes.count }
 
     /// The memory that it needs.
     var sizeBytes: Int { bytes.count + 2 * timeToLiveOffsets.count }
