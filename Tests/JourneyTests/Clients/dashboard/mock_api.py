@@ -34,7 +34,7 @@ class Handler(BaseHTTPRequestHandler):
             self.close_connection = True
         elif resource == "gossip" and self.server.view is None:
             self.respond(404, {"message": "the server could not find the requested resource"})
-        elif "watch=true" in url.query:
+        elif resource == "gossip" or "watch=true" in url.query:
             self.watch(resource, "sendInitialEvents" in url.query)
         else:
             self.respond(200, {"items": self.server.usage})
