@@ -28,6 +28,8 @@ package struct ControlConfiguration: Sendable {
     /// How many reconciliations and writes are begun in the steps of one instant; more wait for a
     /// wake-up, which is due at once. In between the daemon responds to probes and heartbeats.
     package var workPerTurnMax = 256
+    /// How many loaded objects a new leader hands to its controllers before it reconciles them.
+    package var reviewsPerTurnMax: Int = 2_048
     /// How many writes may be under way; reconciling pauses at this number.
     package var writesInFlightMax = 2_048
     /// How many creates or deletes one reconciliation of one object may ask for.

@@ -34,6 +34,10 @@ extension ClusterState {
             precondition(!isWaiting(pod.key), "\(pod.key) waits and is on \(node)")
         }
         precondition(fresh.count == ledgers.count, "a ledger for every Node in use and no other")
+        precondition(
+            nodeTable.nodes.map(\.name) == nodes.keys.sorted()
+                && nodeTable.loads == nodeTable.nodes.map { load(of: $0) },
+            "the scheduler's table agrees with the Nodes and their ledgers")
         for (name, ledger) in fresh {
             let kept = self.ledger(name)
             precondition(kept.pods == ledger.pods, "the Pods of \(name) are those that name it")

@@ -22,11 +22,17 @@ extension ControlCore {
         isOverBudget = false
         while flights.count < configuration.writesInFlightMax {
             guard left > 0 else {
-                isOverBudget = !queue.isEmpty
+                isOverBudget = !queue.isEmpty || !unreviewed.isEmpty
                 if isOverBudget { out.append(.mark("control.step-bound-reached")) }
                 return
             }
-            guard let item = queue.pop(in: state) else { return }
+            guard let item = queue.pop(in: state) else {
+                guard !unreviewed.isEmpty else { return }
+                reviewLoaded()
+                left = 0
+                continue
+            }
+            if item.controller == .scheduler { state.park(item.key) }
             // A key may stand twice in the queue; its own writes may be under way by now.
             guard flightCounts[item] == nil else {
                 blocked.insert(item)

@@ -20,6 +20,9 @@ package struct ControlCore: Sendable {
     /// Everything that the Store holds is known.
     var isSynced = false
 
+    /// Loaded objects that the controllers have not been told to look at yet.
+    var unreviewed: [ObjectKey] = []
+
     var wall = WallTime(seconds: 0)
     var tickets = TicketCounter()
     var queue = WorkQueue()
@@ -155,22 +158,16 @@ package struct ControlCore: Sendable {
     private mutating func onLoaded(_ objects: [(ObjectKey, StoredObject)]) {
         guard isLeading else { return }
         for (key, object) in objects { _ = state.apply(key, object) }
+        unreviewed += objects.map(\.0)
     }
 
     private mutating func onSynced() {
         guard isLeading else { return }
         isSynced = true
-        for record in state.objects.values {
-            let change = ObjectChange(key: record.key, old: nil, new: record)
-            for controller in ControllerName.allCases where controller != .scheduler {
-                for key in controller.implementation.keys(affectedBy: change, in: state) {
-                    enqueue(WorkItem(controller, key))
-                }
-            }
-        }
+        reviewLoaded()
         // The scheduler would name every pending Pod again for each running one, in one step that
         // is long enough for the new leader to miss probes.
-        for key in state.waitingPods { enqueue(WorkItem(.scheduler, key)) }
+        for key in state.parkedPods { enqueue(WorkItem(.scheduler, key)) }
         for controller in [ControllerName.bootstrap, .nodeAddresses] {
             enqueue(WorkItem(controller, ClusterState.wholeCluster))
         }
@@ -180,7 +177,24 @@ package struct ControlCore: Sendable {
         }
     }
 
+    /// Marks what the next loaded objects concern. All of a large cluster in one step would keep a
+    /// new leader from its heartbeats for longer than an election timeout.
+    mutating func reviewLoaded() {
+        let count: Int = min(unreviewed.count, configuration.reviewsPerTurnMax)
+        for record in unreviewed.suffix(count).compactMap(state.record) {
+            let change = ObjectChange(key: record.key, old: nil, new: record)
+            for controller in ControllerName.allCases where controller != .scheduler {
+                for key in controller.implementation.keys(affectedBy: change, in: state) {
+                    enqueue(WorkItem(controller, key))
+                }
+            }
+        }
+        unreviewed.removeLast(count)
+        if unreviewed.isEmpty { unreviewed = [] }
+    }
+
     private mutating func onStopped() {
+        unreviewed = []
         isLeading = false
         isSynced = false
         state.reset()
@@ -206,7 +220,7 @@ package struct ControlCore: Sendable {
             let change = object.map { state.apply(key, $0) } ?? state.remove(key)
             guard let change else { continue }
             seenRevision = max(seenRevision, change.new?.resourceVersion ?? 0)
-            if isSynced { markDirty(change) }
+            if isSynced { markDirty(change) } else { unreviewed.append(key) }
         }
     }
 
@@ -237,10 +251,11 @@ package struct ControlCore: Sendable {
                 markDirty(ObjectChange(key: pod.key, old: record, new: record))
             }
         }
-        for key in state.waitingPods { enqueue(WorkItem(.scheduler, key)) }
+        for key in state.parkedPods { enqueue(WorkItem(.scheduler, key)) }
     }
 
     mutating func enqueue(_ item: WorkItem) {
+        if item.controller == .scheduler { state.unpark(item.key) }
         if flightCounts[item] != nil {
             blocked.insert(item)
         } else {

@@ -62,4 +62,32 @@ import Testing
         #expect(core.state.pod(key)?.pod.json == object.json)
         #expect(record.resourceVersion == 7)
     }
+
+    @Test func `a large Store is reviewed over several steps, and none of it is left out`() {
+        var configuration = configuration
+        configuration.reviewsPerTurnMax = 2
+        var core = ControlCore(configuration: configuration, random: Random(seed: 1))
+        var out = Outbox<ControlEffect>()
+        let pods = (1...7).map { number in
+            let (key, object) = pod("p\(number)", node: "", version: number)
+            var json = object.json
+            json[path: ["metadata", "ownerReferences"]] = [
+                ["apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "gone", "uid": "gone"]
+            ]
+            json[path: ["spec", "nodeName"]] = nil
+            return (key, StoredObject(json))
+        }
+        var deleted: [String] = []
+        func step(_ input: ControlInput) {
+            core.step(input, at: .zero, into: &out)
+            for case .write(_, .delete(let key, _, _, _)) in out.take() { deleted.append(key.name) }
+        }
+        step(.started)
+        step(.changed([(pods[0].0, pods[0].1)]))
+        step(.loaded(Array(pods[1...])))
+        step(.synced)
+        #expect(deleted.count == 2)
+        for _ in 0..<10 where core.deadline == .zero { step(.wake) }
+        #expect(deleted.sorted() == pods.map(\.0.name))
+    }
 }

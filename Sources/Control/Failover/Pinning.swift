@@ -15,41 +15,47 @@ enum Pinning {
         let nodes = state.sortedNodes
         let volumes = state.lastingClaims(of: pod).compactMap(state.volume(of:))
         let tolerations = pod.pod.tolerations
-        var candidates = nodes.filter { $0.name != pod.nodeName }
-        func isLeftWithout(_ fits: (NodeRecord) -> Bool) -> Bool {
-            candidates = candidates.filter(fits)
-            return candidates.isEmpty
-        }
-        if isLeftWithout({ node in
-            volumes.allSatisfy { $0.isReachable(from: node) && $0.isInZone(of: node) }
-        }) {
-            return nodes.count > 1
-                ? "no other node can reach its volumes" : "the cluster has no other node"
-        }
         let drivers: DriverRules = DriverRules(of: pod, in: state)
-        if isLeftWithout({ drivers.missingDriver(on: $0) == nil }) {
-            return "no other node has the CSI drivers of its volumes"
-        }
-        if isLeftWithout({ NodeAffinity.allows(pod.pod, on: $0) }) {
-            return "no other node matches its node selector or affinity"
-        }
-        if isLeftWithout({ node in
-            !Scheduler.untolerated(lasting(state.effectiveTaints(of: node)), by: tolerations)
-        }) {
-            return "the other nodes are cordoned or have taints that it does not tolerate"
-        }
-        if isLeftWithout({ node in
-            !pod.hostPorts.contains(where: state.ledger(node.name).hostPorts.clash)
-                && Scheduler.shortages(of: node, NodeLedger(), for: pod).isEmpty
-        }) {
-            return "no other node has its host ports or the resources that it requests"
-        }
-        var topology = TopologyRules(of: pod, in: state, nodes)
+        var topology = TopologyRules(of: pod, in: state)
         if let home = pod.nodeName.flatMap(state.node(named:)) {
             topology.count(pod, on: home, -1, for: pod, in: state)
         }
-        return isLeftWithout({ topology.refusal(of: $0) == nil })
-            ? "its Pod affinity or topology spread constraints allow no other node" : nil
+        func obstacle(on node: NodeRecord) -> Obstacle? {
+            guard volumes.allSatisfy({ $0.isReachable(from: node) && $0.isInZone(of: node) })
+            else { return .volumes }
+            guard drivers.missingDriver(on: node) == nil else { return .drivers }
+            guard NodeAffinity.allows(pod.pod, on: node) else { return .affinity }
+            guard !Scheduler.untolerated(lasting(state.effectiveTaints(of: node)), by: tolerations)
+            else { return .taints }
+            guard !pod.hostPorts.contains(where: state.ledger(node.name).hostPorts.clash),
+                Scheduler.shortages(of: node, NodeLedger(), for: pod).isEmpty
+            else { return .resources }
+            return topology.refusal(of: node) == nil ? nil : .topology
+        }
+        // The first Node that fits ends the search; otherwise the one that got furthest says why.
+        var furthest: Obstacle = .volumes
+        for node in nodes where node.name != pod.nodeName {
+            guard let obstacle = obstacle(on: node) else { return nil }
+            furthest = max(furthest, obstacle)
+        }
+        return nodes.count < 2 && furthest == .volumes
+            ? "the cluster has no other node" : furthest.text
+    }
+
+    /// In the order in which they are checked.
+    private enum Obstacle: Comparable {
+        case volumes, drivers, affinity, taints, resources, topology
+
+        var text: String {
+            switch self {
+            case .volumes: "no other node can reach its volumes"
+            case .drivers: "no other node has the CSI drivers of its volumes"
+            case .affinity: "no other node matches its node selector or affinity"
+            case .taints: "the other nodes are cordoned or have taints that it does not tolerate"
+            case .resources: "no other node has its host ports or the resources that it requests"
+            case .topology: "its Pod affinity or topology spread constraints allow no other node"
+            }
+        }
     }
 
     /// Whether two versions of a Node differ in nothing that could pin a Pod.

@@ -30,18 +30,21 @@ struct AffinityRules {
     /// Whether no Pod's end could change what is refused.
     var isEmpty: Bool { required.isEmpty && foes.isEmpty && closed.isEmpty }
 
-    init(of pod: PodRecord, in state: ClusterState, _ nodes: [NodeRecord]) {
+    /// Whether the Pod is more welcome on some Nodes than on others.
+    var hasPreference: Bool { !weights.isEmpty }
+
+    init(of pod: PodRecord, in state: ClusterState) {
         required = pod.affinity?.required ?? []
         if let own = pod.affinity {
             isOwnFriend = own.required.allSatisfy {
                 $0.means(pod, from: pod.key.namespace, in: state)
             }
-            for node in nodes {
-                let others =
-                    state.pods(onNode: node.name) + state.nominees(of: node.name, before: pod)
-                for other in others where !other.isFinished {
-                    look(at: other, on: node, from: pod, own, state, 1)
-                }
+            for other in Self.candidates(of: own, from: pod.key.namespace, in: state)
+            where !other.isFinished {
+                guard let name = state.node(of: other, before: pod),
+                    let node = state.node(named: name)
+                else { continue }
+                look(at: other, on: node, from: pod, own, state, 1)
             }
         }
         for other in state.podsWithAffinity where !other.isFinished {
@@ -51,6 +54,23 @@ struct AffinityRules {
             else { continue }
             hear(terms, of: other, on: node, about: pod, state, 1)
         }
+    }
+
+    /// The Pods that one of the terms may mean, in no order.
+    private static func candidates(
+        of own: AffinityTerms, from home: String, in state: ClusterState
+    ) -> [PodRecord] {
+        var found: [ObjectKey: PodRecord] = [:]
+        for term in own.required + own.requiredAway + own.preferred + own.preferredAway {
+            guard term.namespaceSelector == nil else { return Array(state.pods.values) }
+            guard let selector = term.selector else { continue }
+            for namespace in term.namespaces.isEmpty ? [home] : Set(term.namespaces) {
+                for pod in state.pods(selectedBy: selector, inNamespace: namespace) {
+                    found[pod.key] = pod
+                }
+            }
+        }
+        return Array(found.values)
     }
 
     /// Counts a Pod on its Node once more or, with a change of -1, takes it off.

@@ -26,6 +26,8 @@ struct DriverRules {
         self.pod = pod
     }
 
+    var isEmpty: Bool { volumes.isEmpty }
+
     /// The first of the Pod's drivers that has not registered on the node.
     func missingDriver(on node: NodeRecord) -> String? {
         volumes.keys.sorted().first { state.csiDriver(named: $0, on: node.name) == nil }

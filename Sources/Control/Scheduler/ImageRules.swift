@@ -2,39 +2,33 @@ import Objects
 
 /// How much of what a Pod would have to pull is on each Node (`ImageLocality`). An image that few
 /// Nodes have counts less, so that not all Pods go where the first one was.
-struct ImageRules {
+enum ImageRules {
     private static let mebibyte: Int64 = 1_024 * 1_024
     /// What is smaller does not matter, and nothing matters more than the largest.
     private static let sizeMin = 23 * mebibyte
     private static let sizeMaxOfContainer = 1_000 * mebibyte
 
-    /// The names by which Nodes may call each container's image.
-    private let wanted: [[String]]
-    private let sizeMax: Int64
-    /// How many Nodes have each of them.
-    private let holders: [Int64]
-    private let nodeCount: Int64
-
-    init(of pod: PodRecord, _ nodes: [NodeRecord]) {
-        let containers = pod.pod.initContainers + pod.pod.containers
-        wanted = containers.map { Self.names(of: $0.image) }
-        sizeMax = Int64(max(1, containers.count)) * Self.sizeMaxOfContainer
-        nodeCount = Int64(max(1, nodes.count))
-        holders = wanted.map { names in
-            Int64(nodes.count { node in names.contains { node.images[$0] != nil } })
+    /// From 0 to 100 for the Nodes at these positions; empty when no Node has one of the images.
+    static func scores(of positions: [Int], for pod: PodRecord, in table: NodeTable) -> [Int64] {
+        let containers: [Container] = pod.pod.initContainers + pod.pod.containers
+        let wanted: [[String]] = containers.map { container in
+            names(of: container.image).filter { table.imageCounts[$0] != nil }
+        }.filter { !$0.isEmpty }
+        guard !wanted.isEmpty else { return [] }
+        let sizeMax: Int64 = Int64(containers.count) * sizeMaxOfContainer
+        let nodes: [NodeRecord] = table.nodes
+        var sums: [Int64] = Array(repeating: 0, count: positions.count)
+        for names in wanted {
+            let sizes: [Int64?] = nodes.indices.map { position in
+                for name in names { if let size = nodes[position].images[name] { return size } }
+                return nil
+            }
+            let holders: Int64 = Int64(sizes.count { $0 != nil })
+            for (index, position) in positions.enumerated() {
+                sums[index] += min(sizes[position] ?? 0, sizeMax) / Int64(nodes.count) * holders
+            }
         }
-    }
-
-    /// From 0 to 100.
-    func score(of node: NodeRecord) -> Int64 {
-        guard !node.images.isEmpty else { return 0 }
-        var sum: Int64 = 0
-        for (names, count) in zip(wanted, holders) {
-            guard let size = names.lazy.compactMap({ node.images[$0] }).first else { continue }
-            sum += min(size, sizeMax) / nodeCount * count
-        }
-        let counted = min(max(sum, Self.sizeMin), sizeMax) - Self.sizeMin
-        return counted * 100 / (sizeMax - Self.sizeMin)
+        return sums.map { (min(max($0, sizeMin), sizeMax) - sizeMin) * 100 / (sizeMax - sizeMin) }
     }
 
     /// With its tag, as written and as the runtime completes it.

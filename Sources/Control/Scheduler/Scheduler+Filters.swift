@@ -2,6 +2,30 @@ import JSON
 import Objects
 
 extension Scheduler {
+    /// The positions in ``NodeTable`` of those Nodes that can take the Pod. Most Pods ask only for
+    /// resources and most Nodes have no taint; then the table's numbers decide.
+    static func feasible(
+        _ positions: [Int], for pod: PodRecord, _ volumes: VolumeRules, _ topology: TopologyRules,
+        in state: ClusterState
+    ) -> [Int] {
+        let (nodes, loads) = (state.nodeTable.nodes, state.nodeTable.loads)
+        let isPlain: Bool =
+            pod.hostPorts.isEmpty && pod.requests.extended.isEmpty && volumes.isEmpty
+            && topology.isEmpty && pod.pod.missingDevices == nil
+        let isChoosy: Bool = NodeAffinity.isSet(in: pod.pod)
+        let hasNominees: Bool = state.hasNominees
+        let request: NodeTable.Amounts = NodeTable.Amounts(pod.requests)
+        return positions.filter { position in
+            guard loads[position].hasRoom(for: request) else { return false }
+            guard isPlain, loads[position].isOpen,
+                !hasNominees || state.nominees(of: nodes[position].name).isEmpty
+            else {
+                return refusals(of: nodes[position], for: pod, volumes, topology, in: state).isEmpty
+            }
+            return !isChoosy || NodeAffinity.allows(pod.pod, on: nodes[position])
+        }
+    }
+
     /// Why the Node cannot take the Pod; empty when it can. As in Kubernetes the first filter that
     /// refuses ends the search, and those of resources and volumes name all that is missing.
     static func refusals(
@@ -90,6 +114,15 @@ extension Scheduler {
 
 /// `spec.nodeSelector` and `spec.affinity.nodeAffinity`.
 enum NodeAffinity {
+    static func isSet(in pod: Pod) -> Bool {
+        !pod.nodeSelector.isEmpty || pod.spec["affinity"]?["nodeAffinity"] != nil
+    }
+
+    static func hasPreference(_ pod: Pod) -> Bool {
+        pod.spec["affinity"]?["nodeAffinity"]?["preferredDuringSchedulingIgnoredDuringExecution"]
+            != nil
+    }
+
     static func allows(_ pod: Pod, on node: NodeRecord) -> Bool {
         pod.mayRun(onNodeNamed: node.name, labels: node.labels)
     }

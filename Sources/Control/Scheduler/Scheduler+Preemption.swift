@@ -56,7 +56,7 @@ extension Scheduler {
         guard !isAwaitingRoom(pod, explain, in: state) else { return .awaited }
         var best: Preemption?
         var answers = Explain(nodeCount: explain.nodeCount)
-        lazy var topology = TopologyRules(of: pod, in: state, state.sortedNodes)
+        lazy var topology = TopologyRules(of: pod, in: state)
         for node in explain.candidates.compactMap(state.node(named:)) {
             var search = VictimSearch(
                 node: node, pod: pod, volumes: volumes, state: state, topology: topology)

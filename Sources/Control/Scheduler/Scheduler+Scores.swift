@@ -10,30 +10,46 @@ extension Scheduler {
     }
 
     /// The Node with the highest score; of equals the one with fewer Pods, then the first by name.
+    /// Nodes are positions in ``NodeTable``. A score that is the same for all is left out.
     static func best(
-        of nodes: [NodeRecord], for pod: PodRecord, _ topology: TopologyRules,
-        in state: ClusterState
-    ) -> String? {
-        guard nodes.count > 1 else { return nodes.first?.name }
-        let images = ImageRules(of: pod, state.sortedNodes)
-        let ledgers = nodes.map { state.ledger($0.name) }
-        var scores = zip(nodes, ledgers).map { node, ledger in
-            load(node, ledger, pod) + balance(node, ledger, pod) + images.score(of: node)
+        of positions: [Int], for pod: PodRecord, _ topology: TopologyRules, in state: ClusterState
+    ) -> Int? {
+        guard positions.count > 1 else { return positions.first }
+        let (nodes, loads) = (state.nodeTable.nodes, state.nodeTable.loads)
+        let request: NodeTable.Amounts = NodeTable.Amounts(pod.requests)
+        let scored: NodeTable.Amounts = NodeTable.Amounts(NodeLedger.scored(pod.requests))
+        var scores: [Int64] = positions.map {
+            load(loads[$0], adding: scored) + balance(loads[$0], adding: request)
         }
         func add(_ weight: Int64, _ values: [Int64]) {
             for (index, value) in values.enumerated() { scores[index] += weight * value }
         }
-        add(-Weight.taint, shares(dislikedTaints(of: nodes, for: pod)))
-        add(Weight.affinity, shares(nodes.map { NodeAffinity.preference(of: pod.pod, for: $0) }))
-        add(Weight.spread, topology.spreadScores(of: nodes, for: pod, in: state))
-        let welcome = nodes.map { topology.welcome(on: $0) }
-        let least = welcome.min() ?? 0
-        add(Weight.podAffinity, shares(welcome.map { $0 - least }))
-        let best = nodes.indices.max { left, right in
-            (scores[left], -ledgers[left].runningCount, -left)
-                < (scores[right], -ledgers[right].runningCount, -right)
+        add(1, ImageRules.scores(of: positions, for: pod, in: state.nodeTable))
+        if positions.contains(where: { !loads[$0].isOpen }) {
+            let tolerations: [Toleration] = pod.pod.tolerations
+            let disliked: [Int64] = positions.map {
+                loads[$0].isOpen ? 0 : dislikedTaints(of: nodes[$0], despite: tolerations)
+            }
+            add(-Weight.taint, shares(disliked))
         }
-        return best.map { nodes[$0].name }
+        if NodeAffinity.hasPreference(pod.pod) {
+            let liked: [Int64] = positions.map {
+                NodeAffinity.preference(of: pod.pod, for: nodes[$0])
+            }
+            add(Weight.affinity, shares(liked))
+        }
+        add(Weight.spread, topology.spreadScores(of: positions, for: pod, in: state))
+        if topology.hasPreference {
+            let welcome: [Int64] = positions.map { topology.welcome(on: nodes[$0]) }
+            let least: Int64 = welcome.min() ?? 0
+            add(Weight.podAffinity, shares(welcome.map { $0 - least }))
+        }
+        var best: Int = 0
+        for index in positions.indices where scores[index] >= scores[best] {
+            let isEmptier: Bool = loads[positions[index]].pods < loads[positions[best]].pods
+            if scores[index] > scores[best] || isEmptier { best = index }
+        }
+        return positions[best]
     }
 
     /// 0 for none, 100 for the most of all.
@@ -43,44 +59,40 @@ extension Scheduler {
     }
 
     /// `NodeResourcesFit` with LeastAllocated: the share of CPU and memory that stays free.
-    private static func load(
-        _ node: NodeRecord, _ ledger: NodeLedger, _ pod: PodRecord
-    ) -> Int64 {
-        let used = ledger.requestedForScore + NodeLedger.scored(pod.requests)
+    private static func load(_ node: NodeTable.Load, adding request: NodeTable.Amounts) -> Int64 {
+        let used = node.requestedForScore + request
         func free(_ used: Int64, _ offered: Int64) -> Int64 {
             guard offered > 0, used < offered else { return 0 }
             return Int64(Double(offered - used) * 100 / Double(offered))
         }
-        return (free(used.milliCPU, node.allocatable.milliCPU)
-            + free(used.memory, node.allocatable.memory)) / 2
+        return (free(used.milliCPU, node.offered.milliCPU)
+            + free(used.memory, node.offered.memory)) / 2
     }
 
     /// `NodeResourcesBalancedAllocation`: 75 when CPU and memory stay as evenly used as they are,
     /// up to 25 more or less when the Pod makes them more or less so.
     private static func balance(
-        _ node: NodeRecord, _ ledger: NodeLedger, _ pod: PodRecord
+        _ node: NodeTable.Load, adding request: NodeTable.Amounts
     ) -> Int64 {
         // Pods that ask for nothing would all go to the Node that is the most even.
-        guard pod.requests.milliCPU > 0 || pod.requests.memory > 0 else { return 0 }
-        func evenness(_ used: ResourceVector) -> Int64 {
-            let offered = node.allocatable
+        guard request.milliCPU > 0 || request.memory > 0 else { return 0 }
+        func evenness(_ used: NodeTable.Amounts) -> Int64 {
+            let offered = node.offered
             guard offered.milliCPU > 0, offered.memory > 0 else { return 100 }
             let processors = min(1, Double(used.milliCPU) / Double(offered.milliCPU))
             let memory = min(1, Double(used.memory) / Double(offered.memory))
             return Int64((1 - abs(processors - memory) / 2) * 100)
         }
-        let change = evenness(ledger.requested + pod.requests) - evenness(ledger.requested)
+        let change = evenness(node.requested + request) - evenness(node.requested)
         return 50 + (50 + change) / 2
     }
 
-    private static func dislikedTaints(of nodes: [NodeRecord], for pod: PodRecord) -> [Int64] {
-        let tolerations = pod.pod.tolerations
-        return nodes.map { node in
-            Int64(
-                node.taints.count { taint in
-                    taint.effect == "PreferNoSchedule"
-                        && !tolerations.contains { $0.tolerates(taint) }
-                })
-        }
+    private static func dislikedTaints(
+        of node: NodeRecord, despite tolerations: [Toleration]
+    ) -> Int64 {
+        Int64(
+            node.taints.count { taint in
+                taint.effect == "PreferNoSchedule" && !tolerations.contains { $0.tolerates(taint) }
+            })
     }
 }

@@ -28,21 +28,21 @@ package enum Scheduler: Controller {
             if change.new != nil, state.isWaiting(change.key), !renounces(change, in: state) {
                 return isOnlyStatus(change, in: state) ? [] : [change.key]
             }
-            return makesRoom(change, in: state) ? state.waitingPods : []
+            return makesRoom(change, in: state) ? state.parkedPods : []
         case .nodes:
             let old = change.old.map { NodeRecord($0) }
             let new = change.new.map { NodeRecord($0) }
-            return old != new ? state.waitingPods : []
+            return old != new ? state.parkedPods : []
         case .namespaces:
             // Terms of affinity may select them by their labels.
             guard let old = change.old, let new = change.new else { return [] }
-            return old.labels != new.labels ? state.waitingPods : []
+            return old.labels != new.labels ? state.parkedPods : []
         case .persistentVolumeClaims, .persistentVolumes, .storageClasses, .csiDrivers,
             .csiStorageCapacities:
             return waitingPods(concernedBy: change, in: state)
         case .volumeAttachments:
             return change.new == nil ? waitingPods(concernedBy: change, in: state) : []
-        case .csiNodes: return state.waitingPods
+        case .csiNodes: return state.parkedPods
         case .events:
             return change.new == nil ? waitingPod(of: change.key, in: state) : []
         default:
@@ -149,8 +149,8 @@ package enum Scheduler: Controller {
     private static func decide(
         _ pod: PodRecord, _ volumes: VolumeRules, in state: ClusterState
     ) -> Decision {
-        let nodes = state.sortedNodes
-        var explain = Explain(nodeCount: nodes.count)
+        let table: NodeTable = state.nodeTable
+        var explain = Explain(nodeCount: table.nodes.count)
         let names = NodeAffinity.names(in: pod.pod)
         let conflict = names?.isEmpty ?? false ? "pod affinity terms conflict" : nil
         let length = AffinityTerms.areTooLong(in: pod.pod) ? "pod affinity terms are too long" : nil
@@ -158,31 +158,28 @@ package enum Scheduler: Controller {
             explain.whole = refusal
             return .unschedulable(explain)
         }
-        let topology = TopologyRules(of: pod, in: state, nodes)
-        var feasible: [NodeRecord] = []
-        let named = names.map { names in nodes.filter { names.contains($0.name) } } ?? nodes
-        for node in named {
-            let refusals = refusals(of: node, for: pod, volumes, topology, in: state)
-            if refusals.isEmpty {
-                feasible.append(node)
-            } else {
-                explain.add(refusals, of: node.name)
-            }
-        }
-        explain.add(
-            "node(s) didn't satisfy plugin(s) [NodeAffinity]", nodes: nodes.count - named.count)
+        let topology = TopologyRules(of: pod, in: state)
+        let named: [Int] =
+            names?.compactMap { table.positions[$0] }.sorted() ?? Array(table.nodes.indices)
+        let feasible: [Int] = feasible(named, for: pod, volumes, topology, in: state)
         var nominated: String? = pod.nominatedNode
         if let rejected = nominated, volumes.open.contains(where: Reselection.isRequested) {
-            nominated = Reselection.node(after: rejected, among: feasible)
+            nominated = Reselection.node(after: rejected, among: feasible.map { table.nodes[$0] })
         }
         for chosen in [volumes.chosenNode, nominated].compactMap({ $0 })
-        where feasible.contains(where: { $0.name == chosen }) {
+        where table.positions[chosen].map(feasible.contains) ?? false {
             return .node(chosen)
         }
-        guard let best = best(of: feasible, for: pod, topology, in: state) else {
-            return .unschedulable(explain)
+        if let best = best(of: feasible, for: pod, topology, in: state) {
+            return .node(table.nodes[best].name)
         }
-        return .node(best)
+        for node in named.map({ table.nodes[$0] }) {
+            explain.add(refusals(of: node, for: pod, volumes, topology, in: state), of: node.name)
+        }
+        explain.add(
+            "node(s) didn't satisfy plugin(s) [NodeAffinity]",
+            nodes: table.nodes.count - named.count)
+        return .unschedulable(explain)
     }
 
     private static func refuse(

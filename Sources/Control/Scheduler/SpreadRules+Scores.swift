@@ -2,20 +2,15 @@ import Base
 import Objects
 
 extension SpreadRules {
-    /// How much the soft constraints speak for each of these Nodes, from 0 to 100. Replicas of a
-    /// Pod without constraints are spread all the same.
-    func scores(
-        of nodes: [NodeRecord], for pod: PodRecord, in state: ClusterState
-    ) -> [Int64] {
-        let isDefault = constraints.isEmpty
-        let soft =
-            isDefault ? Self.defaults(for: pod, in: state) : constraints.filter { !$0.isRequired }
-        // Where there are no zones the default still tells machines apart; the Pod's own
-        // constraints say nothing of a Node that has not all their labels.
-        let isCounted = nodes.map { node in
-            isDefault || soft.allSatisfy { node.labels[$0.topologyKey] != nil }
-        }
-        guard !soft.isEmpty, isCounted.contains(true) else { return nodes.map { _ in 0 } }
+    /// How much the soft constraints speak for the Nodes at these positions, from 0 to 100; empty
+    /// when they say nothing. Replicas of a Pod without constraints are spread all the same.
+    func scores(of positions: [Int], for pod: PodRecord, in state: ClusterState) -> [Int64] {
+        guard !isEmpty else { return Self.defaultScores(of: positions, for: pod, in: state) }
+        let soft = constraints.filter { !$0.isRequired }
+        guard !soft.isEmpty else { return [] }
+        let nodes: [NodeRecord] = positions.map { state.nodeTable.nodes[$0] }
+        // The Pod's own constraints say nothing of a Node that has not all their labels.
+        let isCounted = nodes.map { node in soft.allSatisfy { node.labels[$0.topologyKey] != nil } }
         var crowds = [Double](repeating: 0, count: nodes.count)
         for constraint in soft {
             let domains = zip(nodes, isCounted).map { node, isCounted in
@@ -42,37 +37,48 @@ extension SpreadRules {
 
     /// Pods that are alike are kept apart on machines and, less strictly, in zones
     /// (`systemDefaultConstraints`).
-    private static func defaults(for pod: PodRecord, in state: ClusterState) -> [Constraint] {
+    private static func defaultScores(
+        of positions: [Int], for pod: PodRecord, in state: ClusterState
+    ) -> [Int64] {
         guard let counts = countsOfLike(pod, in: state) else { return [] }
-        let rules: [(String, Int64)] = [
-            ("kubernetes.io/hostname", 3), ("topology.kubernetes.io/zone", 5),
-        ]
-        return rules.map { key, maxSkew in
-            var constraint = Constraint(topologyKey: key, maxSkew: maxSkew)
-            for (name, count) in counts {
-                guard let domain = state.node(named: name)?.labels[key] else { continue }
-                constraint.counts[domain, default: 0] += count
-            }
-            return constraint
+        let table: NodeTable = state.nodeTable
+        let placed: [(position: Int, count: Int)] = counts.compactMap { name, count in
+            table.positions[name].map { ($0, count) }
         }
+        var crowds: [Double] = Array(repeating: 0, count: positions.count)
+        for (domains, maxSkew) in [(table.hosts, 3), (table.zones, 5)] where domains.count > 0 {
+            var pods: [Int] = Array(repeating: 0, count: domains.count)
+            for (position, count) in placed {
+                if let domain = domains.ofNode[position] { pods[domain] += count }
+            }
+            var isFeasible: [Bool] = Array(repeating: false, count: domains.count)
+            for position in positions {
+                if let domain = domains.ofNode[position] { isFeasible[domain] = true }
+            }
+            let weight: Double = Logarithm.natural(Double(isFeasible.count { $0 } + 2))
+            for (index, position) in positions.enumerated() {
+                guard let domain = domains.ofNode[position] else { continue }
+                crowds[index] += Double(pods[domain]) * weight
+                crowds[index] += Double(maxSkew - 1)
+            }
+        }
+        return scores(of: crowds.map { Int64($0 + 0.5) })
     }
 
     /// How many Pods of the same owner, or else of the same Services, each Node has; nil when the
     /// Pod has neither. Those of one owner are counted already, however many there are.
     private static func countsOfLike(
         _ pod: PodRecord, in state: ClusterState
-    ) -> [String: Int64]? {
+    ) -> [String: Int]? {
         let owners: [Resource] = [.replicaSets, .statefulSets, .replicationControllers]
         let owner = state.record(pod.key)?.controller
         if let owner, owners.contains(where: { $0.kind == owner.kind }) {
-            return state.ledgers.compactMapValues { ledger in
-                ledger.countByController[owner.uid].map { Int64($0) }
-            }
+            return state.replicaCounts[owner.uid] ?? [:]
         }
         let labels = state.services(selecting: pod.labels, inNamespace: pod.key.namespace)
             .flatMap { state.record($0)?.selector ?? [] }
         guard !labels.isEmpty else { return nil }
-        var counts: [String: Int64] = [:]
+        var counts: [String: Int] = [:]
         for other in state.pods(withLabels: labels, inNamespace: pod.key.namespace)
         where state.isActive(other) {
             if let node = state.node(of: other) { counts[node, default: 0] += 1 }

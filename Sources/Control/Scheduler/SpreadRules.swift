@@ -82,6 +82,13 @@ struct SpreadRules {
         _ nodes: [NodeRecord]
     ) {
         let tolerations = pod.pod.tolerations
+        let selected: [PodRecord] =
+            constraint.selector.map { state.pods(selectedBy: $0, inNamespace: pod.key.namespace) }
+            ?? []
+        var matching: [String: Int64] = [:]
+        for other in selected where constraint.isCounted(other, for: pod, in: state) {
+            if let node = state.node(of: other, before: pod) { matching[node, default: 0] += 1 }
+        }
         for node in nodes {
             guard let value = node.labels[constraint.topologyKey] else { continue }
             if constraint.honorsAffinity, !NodeAffinity.allows(pod.pod, on: node) { continue }
@@ -90,11 +97,8 @@ struct SpreadRules {
             {
                 continue
             }
-            let others =
-                state.pods(onNode: node.name) + state.nominees(of: node.name, before: pod)
             constraint.nodes.insert(node.name)
-            let matching = others.count { constraint.isCounted($0, for: pod, in: state) }
-            constraint.counts[value, default: 0] += Int64(matching)
+            constraint.counts[value, default: 0] += matching[node.name] ?? 0
         }
     }
 

@@ -5,9 +5,9 @@ struct TopologyRules {
     private var spread: SpreadRules
     private var affinity: AffinityRules
 
-    init(of pod: PodRecord, in state: ClusterState, _ nodes: [NodeRecord]) {
-        spread = SpreadRules(of: pod, in: state, nodes)
-        affinity = AffinityRules(of: pod, in: state, nodes)
+    init(of pod: PodRecord, in state: ClusterState) {
+        spread = SpreadRules(of: pod, in: state, state.sortedNodes)
+        affinity = AffinityRules(of: pod, in: state)
     }
 
     /// Counts a Pod on its Node once more or, with a change of -1, takes it for ended. To look at
@@ -28,10 +28,12 @@ struct TopologyRules {
     }
 
     func spreadScores(
-        of nodes: [NodeRecord], for pod: PodRecord, in state: ClusterState
+        of positions: [Int], for pod: PodRecord, in state: ClusterState
     ) -> [Int64] {
-        spread.scores(of: nodes, for: pod, in: state)
+        spread.scores(of: positions, for: pod, in: state)
     }
+
+    var hasPreference: Bool { affinity.hasPreference }
 
     func welcome(on node: NodeRecord) -> Int64 { affinity.welcome(on: node) }
 }

@@ -21,11 +21,14 @@ struct VolumeRules {
     private var capacities: [ObjectKey: CapacityRule] = [:]
     /// A Pod on a silent node that may still write to one of the exclusive volumes.
     private var writer: PodRecord?
+    /// The Pod has no volume that could keep it from a Node.
+    let isEmpty: Bool
 
     init(of pod: PodRecord, in state: ClusterState) {
         self.state = state
         self.pod = pod.key
         drivers = DriverRules(of: pod, in: state)
+        isEmpty = pod.claims.isEmpty && drivers.isEmpty
         for key in pod.claims where refusal == nil { refusal = fault(of: key, pod) }
         guard refusal == nil else { return }
         for key in pod.claims {
@@ -191,7 +194,7 @@ extension Scheduler {
         {
             named = [claim]
         }
-        return state.waitingPods.filter { key in
+        return state.parkedPods.filter { key in
             guard let claims = state.pod(key)?.claims else { return false }
             return named.map { claims.contains(where: $0.contains) } ?? !claims.isEmpty
         }

@@ -13,6 +13,9 @@ package struct ClusterState: Sendable {
     private(set) var pods: [ObjectKey: PodRecord] = [:]
     private(set) var ledgers: [String: NodeLedger] = [:]
     private(set) var nodes: [String: NodeRecord] = [:]
+    private(set) var nodeTable: NodeTable = NodeTable()
+    /// How many Pods of each controller's UID are on each Node, neither finished nor being deleted.
+    private(set) var replicaCounts: [String: [String: Int]] = [:]
 
     /// All keys, by type and namespace.
     private var keys: [Resource: [String: Set<ObjectKey>]] = [:]
@@ -39,6 +42,9 @@ package struct ClusterState: Sendable {
     private var apiServices: [ObjectKey: Set<ObjectKey>] = [:]
     /// Pods that name no Node and are not finished or going.
     private var waiting: Set<ObjectKey> = []
+    /// Those of them that are not in the scheduler's queue. A change that may let Pods fit names
+    /// only these, or each binding would cost as much as there are Pods behind it.
+    private var parked: Set<ObjectKey> = []
     /// Those of them for which room is being made, by Node.
     private var nominees: [String: Set<ObjectKey>] = [:]
     /// The same Nodes by Pod.
@@ -109,8 +115,13 @@ package struct ClusterState: Sendable {
             return false
         }
         if status == .alive { contacts[name] = nil }
+        if let node = nodes[name] { nodeTable.set(node, load(of: node)) }
         return true
     }
+
+    mutating func park(_ key: ObjectKey) { if waiting.contains(key) { parked.insert(key) } }
+
+    mutating func unpark(_ key: ObjectKey) { parked.remove(key) }
 }
 
 extension ClusterState {
@@ -189,7 +200,7 @@ extension ClusterState {
     package func node(named name: String) -> NodeRecord? { nodes[name] }
 
     /// All Nodes by name.
-    package var sortedNodes: [NodeRecord] { nodes.keys.sorted().compactMap { nodes[$0] } }
+    package var sortedNodes: [NodeRecord] { nodeTable.nodes }
 
     /// Objects that name this UID among their owners.
     package func dependents(ofUID uid: String) -> [ObjectKey] {
@@ -257,10 +268,13 @@ extension ClusterState {
     /// Names of Nodes that Pods name, whether the Nodes exist or not.
     package var nodeNamesInUse: [String] { ledgers.keys.sorted() }
 
-    package var waitingPods: [ObjectKey] { waiting.sorted() }
+    /// Pods that wait for a Node and are not in the scheduler's queue.
+    var parkedPods: [ObjectKey] { parked.sorted() }
 
-    /// Pods with wishes about the Pods near them.
-    var podsWithAffinity: [PodRecord] { choosy.sorted().compactMap { pods[$0] } }
+    var hasNominees: Bool { !nominees.isEmpty }
+
+    /// Pods with wishes about the Pods near them, in no order.
+    var podsWithAffinity: [PodRecord] { choosy.compactMap { pods[$0] } }
 
     package func isWaiting(_ key: ObjectKey) -> Bool { waiting.contains(key) }
 
@@ -332,6 +346,7 @@ extension ClusterState {
         let oldPod = pods[key]
         unindex(old)
         objects[key] = nil
+        if key.resource == .nodes { nodeTable.remove(key.name) }
         departing.remove(old.uid)
         assumed[key] = nil
         return ObjectChange(key: key, old: old, new: nil, oldPod: oldPod)
@@ -350,7 +365,10 @@ extension ClusterState {
         recordByUID[record.uid] = record
         switch key.resource {
         case .pods: indexPod(record, Pod(object.json))
-        case .nodes: nodes[key.name] = NodeRecord(record)
+        case .nodes:
+            let node: NodeRecord = NodeRecord(record)
+            nodes[key.name] = node
+            nodeTable.set(node, load(of: node))
         case .persistentVolumes:
             volumesByClaim[VolumeRecord(record).claim, default: []].insert(key)
             if let volume = CSIVolume(VolumeRecord(record)) {
@@ -451,8 +469,10 @@ extension ClusterState {
     private mutating func enter(_ pod: PodRecord) {
         if let node = node(of: pod) {
             ledgers[node, default: NodeLedger()].add(pod)
+            count(pod, on: node, 1)
         } else if !pod.isFinished, !isDeparting(pod) {
             waiting.insert(pod.key)
+            parked.insert(pod.key)
             nominate(pod.key, on: pod.nominatedNode)
         }
     }
@@ -462,10 +482,21 @@ extension ClusterState {
         guard let node = node(of: pod) else { return }
         ledgers[node]?.remove(pod)
         if ledgers[node]?.isEmpty ?? false { ledgers[node] = nil }
+        count(pod, on: node, -1)
+    }
+
+    /// Follows a change of the Node's ledger.
+    private mutating func count(_ pod: PodRecord, on node: String, _ change: Int) {
+        nodeTable.setUsage(of: node, ledger(node))
+        guard let owner = pod.controllerUID, !pod.isFinished, !pod.isBeingDeleted else { return }
+        let count: Int = (replicaCounts[owner]?[node] ?? 0) + change
+        replicaCounts[owner, default: [:]][node] = count > 0 ? count : nil
+        if replicaCounts[owner]?.isEmpty == true { replicaCounts[owner] = nil }
     }
 
     private mutating func endWaiting(_ pod: PodRecord) {
         waiting.remove(pod.key)
+        parked.remove(pod.key)
         nominate(pod.key, on: nil)
     }
 

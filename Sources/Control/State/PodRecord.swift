@@ -207,8 +207,6 @@ package struct NodeLedger: Sendable {
     /// How many Pods are not finished.
     package var runningCount = 0
     private(set) var hostPorts = TakenPorts()
-    /// How many Pods of each controller are here and not being deleted.
-    package var countByController: [String: Int] = [:]
     /// How many Pods that are not finished have each priority.
     private var countByPriority: [Int64: Int] = [:]
 
@@ -225,9 +223,6 @@ package struct NodeLedger: Sendable {
         runningCount += 1
         countByPriority[pod.priority, default: 0] += 1
         for port in pod.hostPorts { hostPorts.add(port) }
-        if let controller = pod.controllerUID, !pod.isBeingDeleted {
-            countByController[controller, default: 0] += 1
-        }
     }
 
     mutating func remove(_ pod: PodRecord) {
@@ -238,11 +233,6 @@ package struct NodeLedger: Sendable {
         let peers = countByPriority[pod.priority] ?? 0
         countByPriority[pod.priority] = peers > 1 ? peers - 1 : nil
         for port in pod.hostPorts { hostPorts.remove(port) }
-        if let controller = pod.controllerUID, !pod.isBeingDeleted,
-            let count = countByController[controller]
-        {
-            countByController[controller] = count > 1 ? count - 1 : nil
-        }
     }
 
     /// 100m of CPU and 200 MB of memory stand in for a request that is not made.
