@@ -67,7 +67,7 @@ containerRuntime:
     endpoint: /run/containerd/containerd.sock
 
 network:
-    # Pod addresses; each node gets a /24 from this range.
+    # Pod addresses; each node gets a /24 from this range, so a /16 serves 256 nodes.
     podCIDR: 10.244.0.0/16
     # ClusterIP addresses of Services.
     serviceCIDR: 10.96.0.0/16

@@ -22,6 +22,8 @@ package struct JoinRequest: Codable, Sendable {
     package var meshPublicKey: [UInt8]
     /// The newcomer's X25519 public key that the cluster's vaults are sealed for.
     package var vaultKey: [UInt8]
+    /// The newcomer's version; nil from 0.13.
+    package var version: String? = Version.text
 }
 
 extension JoinRequest {

@@ -55,16 +55,13 @@ extension DaemonCore {
     }
 
     /// Whether the node is known to run a version after 0.13.
-    func isUpgraded(_ name: MachineName) -> Bool {
-        gossip[name].flatMap { MeshTags($0.tags) }?.fencingTime != nil
-    }
+    func isUpgraded(_ name: MachineName) -> Bool { gossip[name]?.isUpgraded ?? false }
 
     mutating func reviewVirtualAddress(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         isAddressStale = false
-        let rivals = gossip.members.sorted.filter { liveness.isAlive($0.name) }
         let view = VirtualAddress.View(
             leadingTerm: raft.role == .leader ? raft.term : nil,
-            rivals: rivals.compactMap { MeshTags($0.tags)?.addressTerm },
+            rivals: virtualAddress.otherHolders.filter { liveness.isAlive($0.key) }.values.sorted(),
             mustYield: isLeaving || raft.leader.map { !isUpgraded($0) } ?? false,
             leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
         guard let holds = virtualAddress.review(view, at: now) else { return }

@@ -1,6 +1,8 @@
 import Base
+import Control
 import Gossip
 import Kubelet
+import Objects
 import Raft
 
 extension DaemonCore {
@@ -16,6 +18,7 @@ extension DaemonCore {
         case .memberForgotten(let name):
             raftAddresses[name] = nil
             liveness.forget(name)
+            virtualAddress.otherHolders[name] = nil
             services.forget(name)
             out.append(.memberForgotten(name))
         case .nameConflict(let record): out.append(.nameConflict(record))
@@ -47,8 +50,15 @@ extension DaemonCore {
         perform(liveness.onGossip(member, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
         reviewRowSize(at: now)
-        let offer: [IPv4Network] = MeshTags(member.tags)?.announcedSubnets ?? []
-        announcer.note(member.name, member.status, offer: offer, at: now)
+        let tags: MeshTags? = MeshTags(member.tags)
+        virtualAddress.otherHolders[member.name] = tags?.addressTerm
+        announcer.note(member.name, member.status, offer: tags?.announcedSubnets ?? [], at: now)
+        // An upgrade may lift the limit for nodes that wait.
+        if raft.membership.learners.count + raft.membership.voters.count
+            >= configuration.limits.membersBesideOldNodesMax
+        {
+            membership.lookAgain(at: now)
+        }
         guard member.status != previous else { return }
         membership.lookAgain(at: now)
         let isSilent = member.status == .suspect || member.status == .failed
@@ -82,13 +92,30 @@ extension DaemonCore {
         guard let deadline = membership.deadline, deadline <= now else { return }
         membership.didLook()
         guard raft.role == .leader, !isLeaving else { return }
+        let peers: [GossipMember] = gossip.sortedMembers
+        let limit: NodeLimit = NodeLimit(configuration, membership: raft.membership, peers: peers)
         let view = MembershipPolicy.View(
             name: configuration.name, membership: raft.membership,
-            members: gossip.sortedMembers, caughtUp: raft.caughtUpLearners(at: now),
+            members: peers.filter(limit.allows), caughtUp: raft.caughtUpLearners(at: now),
             barred: identities.removed, votersWanted: configuration.votersWanted,
-            membersMax: configuration.raft.limits.membersMax)
-        guard let change = membership.nextChange(view, at: now) else { return }
+            membersMax: limit.membersMax)
+        guard let change = membership.nextChange(view, at: now) else {
+            return warnOfWaitingNodes(among: peers, limit, at: now)
+        }
         stepRaft(.changeMembership(tickets.next(), change), at: now)
         membership.lookAgain(at: now + configuration.limits.membershipPause)
+    }
+
+    /// A node that was shut down has left Raft, and may find its place taken when it returns.
+    private mutating func warnOfWaitingNodes(
+        among peers: [GossipMember], _ limit: NodeLimit, at now: Instant
+    ) {
+        let members: Set<MachineName> = Set(raft.membership.members)
+        for peer in peers where peer.isLive && !members.contains(peer.name) {
+            guard let obstacle = limit.obstacle(beside: members.count, isUpgraded: peer.isUpgraded)
+            else { continue }
+            let node: ObjectKey = ObjectKey(.nodes, name: peer.name.text)
+            stepControl(.warning(node, reason: "NodeLimitReached", message: obstacle), at: now)
+        }
     }
 }

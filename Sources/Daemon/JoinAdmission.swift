@@ -10,7 +10,8 @@ package import Store
 extension DaemonCore {
     /// Nil when the newcomer may have its certificates; otherwise what to tell it.
     package func refusal(
-        ofNewcomer name: MachineName, tokenID: String, isTokenSecret: (String) -> Bool
+        ofNewcomer name: MachineName, tokenID: String, isUpgraded: Bool = true,
+        isTokenSecret: (String) -> Bool
     ) -> StatusError? {
         guard let secret = store.snapshot[Self.key(ofToken: tokenID)].flatMap(Self.object),
             secret["type"]?.string == "bootstrap.kubernetes.io/token",
@@ -40,14 +41,23 @@ extension DaemonCore {
                         + " create a new one with \"podmesh token create\"")
             }
         }
-        let members: [MachineName] = raft.membership.members
-        if members.count >= configuration.raft.limits.membersMax, !members.contains(name) {
-            return StatusError(
-                .forbidden,
-                "the cluster has reached its limit of \(members.count) nodes; remove one with "
-                    + "\"podmesh members remove\"")
+        return limitRejection(of: name, isUpgraded: isUpgraded)
+            ?? identities.refusal(ofNewcomer: name, identityView)
+    }
+
+    /// Nil when the cluster has room for the node. Nodes that were admitted a moment ago count,
+    /// or all that join at once would get the same last place.
+    package func limitRejection(of name: MachineName, isUpgraded: Bool = true) -> StatusError? {
+        let peers: [GossipMember] = gossip.sortedMembers
+        let admitted: [MachineRecord] = identities.records.values.filter {
+            !$0.hasEntered && !$0.isRemoved
+                && wallTime < $0.certified.issuedAt + configuration.limits.joinReservation
         }
-        return identities.refusal(ofNewcomer: name, identityView)
+        let others: Set<MachineName> = Set(
+            raft.membership.members + peers.filter(\.isLive).map(\.name) + admitted.map(\.name)
+        ).subtracting([name])
+        return NodeLimit(configuration, membership: raft.membership, peers: peers)
+            .rejection(beside: others.count, isUpgraded: isUpgraded)
     }
 
     /// That the token is still what this machine knows. One that lags may know a token that was

@@ -140,12 +140,10 @@ package struct MembershipPolicy: Sendable {
     /// Members of the log that the mesh does not know count as away from now on: after a restart
     /// of everything nobody else tells of them.
     private mutating func noteStrangers(_ view: View, at now: Instant) {
+        let statuses: [MachineName: GossipMember.Status] = Dictionary(
+            view.members.map { ($0.name, $0.status) }, uniquingKeysWith: { first, _ in first })
         for name in view.membership.members where name != view.name {
-            guard let member = view.members.first(where: { $0.name == name }) else {
-                noteAway(name, at: now)
-                continue
-            }
-            noteStatus(name, member.status, at: now)
+            noteStatus(name, statuses[name] ?? .failed, at: now)
         }
         for name in view.membership.learners {
             guard let away = records[name]?.awaySince else { continue }
@@ -163,11 +161,12 @@ package struct MembershipPolicy: Sendable {
         let membership = view.membership
         guard !membership.isJoint else { return nil }
         var change = RaftMembershipChange()
-        let live = view.members.filter { $0.isLive && !view.barred.contains($0.name) }
-            .map(\.name).sorted()
-        let room = max(0, view.membersMax - membership.members.count)
-        change.added = Array(live.filter { !membership.contains($0) }.prefix(room))
-        change.removed = membership.members.filter { isGone($0, view, at: now) }
+        let live: Set<MachineName> = Set(view.members.filter(\.isLive).map(\.name))
+            .subtracting(view.barred)
+        let members: [MachineName] = membership.members
+        let room = max(0, view.membersMax - members.count)
+        change.added = Array(live.subtracting(members).sorted().prefix(room))
+        change.removed = members.filter { isGone($0, view, at: now) }
         planVoters(view, live: live, at: now, into: &change)
         return change.names.isEmpty ? nil : change
     }
@@ -175,14 +174,14 @@ package struct MembershipPolicy: Sendable {
     /// Whether a machine leaves the log, whatever becomes of its vote.
     private func isGone(_ name: MachineName, _ view: View, at now: Instant) -> Bool {
         if view.barred.contains(name) { return true }
-        guard view.membership.learners.contains(name) else { return false }
+        guard !view.membership.voters.contains(name) else { return false }
         if records[name]?.leftSince != nil { return true }
         guard let away = records[name]?.awaySince else { return false }
         return now - away >= Self.forgetDelay
     }
 
     private mutating func planVoters(
-        _ view: View, live: [MachineName], at now: Instant,
+        _ view: View, live: Set<MachineName>, at now: Instant,
         into change: inout RaftMembershipChange
     ) {
         let removed = change.removed

@@ -22,6 +22,8 @@ struct VirtualAddress: Sendable {
     private(set) var term: UInt64?
     /// When to review, although nothing happens.
     private(set) var deadline: Instant?
+    /// The terms that other nodes gossip, whether they are alive or not.
+    var otherHolders: [MachineName: UInt64] = [:]
     private var wasContested: Bool = false
 
     /// Whether to hold the address from now on; nil when the network need not be told anything.

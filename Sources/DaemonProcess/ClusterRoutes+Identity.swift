@@ -27,7 +27,9 @@ extension ClusterRoutes {
         guard let request = JoinRequest(reading: body),
             let name = MachineName(request.name), IPv4Address(request.address) != nil
         else { throw StatusError(.badRequest, "malformed join request") }
-        let refusal = shell.core.refusal(ofNewcomer: name, tokenID: request.tokenID) {
+        let refusal = shell.core.refusal(
+            ofNewcomer: name, tokenID: request.tokenID, isUpgraded: request.version != nil
+        ) {
             Self.isEqualInConstantTime($0, request.tokenSecret)
         }
         if let refusal { throw refusal }

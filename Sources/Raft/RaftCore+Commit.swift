@@ -49,14 +49,15 @@ extension RaftCore {
         var best: Value?
         func reached(_ candidate: Value) -> Bool {
             var count = ownSeat.contains(half) && own >= candidate ? 1 : 0
-            for peer in peers where peer.seat.contains(half) && value(peer) >= candidate {
+            for position in voterPositions
+            where peers[position].seat.contains(half) && value(peers[position]) >= candidate {
                 count += 1
             }
             return count >= quorum
         }
         if ownSeat.contains(half), reached(own) { best = own }
-        for peer in peers where peer.seat.contains(half) {
-            let candidate = value(peer)
+        for position in voterPositions where peers[position].seat.contains(half) {
+            let candidate = value(peers[position])
             if best.map({ candidate > $0 }) ?? true, reached(candidate) { best = candidate }
         }
         return best
@@ -73,10 +74,8 @@ extension RaftCore {
         let isChanging = memberships.latestIndex > commitIndex || membership.isJoint
         pendingBytes -= committed.reduce(0) { $0 + $1.byteCount }
         advanceCommit(to: index, into: &out)
-        for position in peers.indices {
-            // An append carries the commit index, so it goes first.
-            sendAppend(at: now, position: position, isEmptyAllowed: false, into: &out)
-            sendCommit(position: position, into: &out)
+        for position in peers.indices where !defersToBatch(position: position, at: now) {
+            sendNews(at: now, position: position, into: &out)
         }
         releaseHeldReads(at: now, into: &out)
         if isChanging { finishMembershipChange(at: now, into: &out) }

@@ -181,6 +181,8 @@ extension RaftCore {
         }
         if role == .leader {
             peers = []
+            findVoters()
+            batchDeadline = nil
             transfer = nil
             reads.endLease()
             if mayCampaign { resetElectionDeadline(at: now) } else { electionDeadline = nil }
@@ -237,6 +239,7 @@ extension RaftCore {
                 return
             }
         }
+        sendBatchIfDue(at: now, into: &out)
         watchDisk(at: now, into: &out)
         if role == .leader, now >= heartbeatDeadline { broadcastHeartbeat(at: now, into: &out) }
     }

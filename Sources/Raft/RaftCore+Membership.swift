@@ -115,13 +115,17 @@ extension RaftCore {
     /// so that it learns of it and stops campaigning.
     mutating func addPeers(next: UInt64, at now: Instant) {
         let current = membership
+        var known: Set<MachineName> = Set(peers.map(\.name) + [name])
         let members = current.members + memberships.membership(at: commitIndex).members
-        for member in members where member != name && position(of: member) == nil {
+        for member in members where known.insert(member).inserted {
             peers.append(
                 RaftProgress(
                     name: member, seat: RaftSeat(member, in: current), next: next, now: now))
         }
         peers.sort { $0.name < $1.name }
+        findVoters()
+        // A member that is being removed would be gone before the next batch.
+        for position in peers.indices { peers[position].awaitedIndex = next }
     }
 
     /// Goes on with a change whose newest membership is committed: leaves the joint state, or
@@ -134,8 +138,10 @@ extension RaftCore {
             install(current.settled, at: now, into: &out)
             return
         }
-        if peers.contains(where: { !current.contains($0.name) }) { contacts.strangersSince = now }
-        peers.removeAll { !current.contains($0.name) }
+        let members: Set<MachineName> = Set(current.members)
+        if peers.contains(where: { !members.contains($0.name) }) { contacts.strangersSince = now }
+        peers.removeAll { !members.contains($0.name) }
+        findVoters()
         if !isVoter { resign(at: now, into: &out) }
     }
 

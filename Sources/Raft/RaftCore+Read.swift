@@ -36,6 +36,7 @@ extension RaftCore {
             out.append(.send(to: peer, .readRefused(identifier: identifier, rejection)))
             return
         }
+        expedite(peer, through: commitIndex, at: now, into: &out)
         lead(.remote(peer, identifier: identifier), at: now, into: &out)
     }
 
@@ -84,7 +85,13 @@ extension RaftCore {
     }
 
     private mutating func startReadRound(at now: Instant, into out: inout Outbox<RaftEffect>) {
-        broadcastHeartbeat(at: now, into: &out)
+        if isPacing {
+            // Learners confirm nothing, and keep their heartbeats at the usual interval.
+            reads.beginRound(at: now, countMax: limits.leaseRoundsMax)
+            for position in voterPositions { sendHeartbeat(position: position, into: &out) }
+        } else {
+            broadcastHeartbeat(at: now, into: &out)
+        }
         confirmReads(at: now, into: &out)
     }
 

@@ -2,7 +2,15 @@ import Base
 
 // The log: Raft §5.3, pipelined and batched (thesis §10.2).
 extension RaftCore {
-    func position(of peer: MachineName) -> Int? { peers.firstIndex { $0.name == peer } }
+    func position(of peer: MachineName) -> Int? {
+        var (low, high): (Int, Int) = (0, peers.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if peers[middle].name == peer { return middle }
+            if peers[middle].name < peer { low = middle + 1 } else { high = middle }
+        }
+        return nil
+    }
 
     // MARK: Proposals
 
@@ -49,6 +57,7 @@ extension RaftCore {
         into out: inout Outbox<RaftEffect>
     ) {
         guard let rejection = role == .leader ? refusal(of: bytes) : .noLeader else {
+            expedite(peer, through: log.lastIndex + 1, at: now, into: &out)
             propose(.command(bytes), at: now, into: &out)
             return
         }
@@ -78,7 +87,7 @@ extension RaftCore {
 
     /// Sends every member what it lacks.
     mutating func sendAppends(at now: Instant, into out: inout Outbox<RaftEffect>) {
-        for position in peers.indices {
+        for position in peers.indices where !defersToBatch(position: position, at: now) {
             sendAppend(at: now, position: position, isEmptyAllowed: false, into: &out)
         }
     }
@@ -159,16 +168,18 @@ extension RaftCore {
         reads.beginRound(at: now, countMax: limits.leaseRoundsMax)
         beginContactRound(at: now)
         heartbeatDeadline = now + configuration.heartbeatInterval
-        for position in peers.indices {
-            let commit = min(commitIndex, peers[position].match)
-            out.append(
-                .send(
-                    to: peers[position].name,
-                    .heartbeat(
-                        term: term, commit: commit, round: reads.round,
-                        heard: stampHeard(position: position, applied: commit))))
-        }
+        for position in peers.indices { sendHeartbeat(position: position, into: &out) }
         confirmContacts(into: &out)
+    }
+
+    func sendHeartbeat(position: Int, into out: inout Outbox<RaftEffect>) {
+        let commit = min(commitIndex, peers[position].match)
+        out.append(
+            .send(
+                to: peers[position].name,
+                .heartbeat(
+                    term: term, commit: commit, round: reads.round,
+                    heard: stampHeard(position: position, applied: commit))))
     }
 
     // MARK: A leader hears
@@ -188,13 +199,13 @@ extension RaftCore {
             if match >= outgoing.metadata.index { peers[position].becomeProbe(next: match + 1) }
         case .replicate: break
         }
+        guard !defersToBatch(position: position, at: now) else { return }
         let peer = peers[position].name
         if isNews {
             commitByMajority(at: now, into: &out)
             // The commit may have ended this leadership, or changed who is a member.
             guard role == .leader, let position = self.position(of: peer) else { return }
-            sendAppend(at: now, position: position, isEmptyAllowed: false, into: &out)
-            sendCommit(position: position, into: &out)
+            sendNews(at: now, position: position, into: &out)
             continueTransfer(position: position, into: &out)
         } else {
             sendAppend(at: now, position: position, isEmptyAllowed: false, into: &out)

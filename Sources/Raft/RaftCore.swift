@@ -64,7 +64,12 @@ package struct RaftCore: Sendable {
     var isSavingSnapshot = false
 
     // Leaders only.
+    /// Sorted by name.
     var peers: [RaftProgress] = []
+    /// Where the voters are in ``peers``: each response asks for a majority of them.
+    private(set) var voterPositions: [Int] = []
+    /// When the learners get their next batch; nil when none waits.
+    var batchDeadline: Instant?
     var heartbeatDeadline = Instant.distantFuture
     var quorumDeadline = Instant.distantFuture
     var transfer: RaftTransfer?
@@ -159,6 +164,7 @@ package struct RaftCore: Sendable {
         if role == .leader {
             earliest = min(heartbeatDeadline, quorumDeadline)
             if let transfer { earliest = min(earliest, transfer.deadline) }
+            if let batchDeadline { earliest = min(earliest, batchDeadline) }
         } else if let electionDeadline {
             earliest = electionDeadline
         }
@@ -188,6 +194,12 @@ package struct RaftCore: Sendable {
         for position in peers.indices {
             peers[position].seat = RaftSeat(peers[position].name, in: current)
         }
+        findVoters()
+    }
+
+    /// Must follow every change of who is in ``peers``.
+    mutating func findVoters() {
+        voterPositions = peers.indices.filter { !peers[$0].seat.isEmpty }
     }
 
     private mutating func onWake(at now: Instant, into out: inout Outbox<RaftEffect>) {
@@ -242,6 +254,9 @@ package struct RaftCore: Sendable {
         precondition(role != .leader || leader == name, "a leader follows another")
         precondition(role == .leader || peers.isEmpty, "a follower keeps progress")
         precondition(role == .leader || reads.leaseUntil == nil, "a follower holds a lease")
+        precondition(
+            voterPositions == peers.indices.filter { !peers[$0].seat.isEmpty },
+            "the voters' positions are out of date")
         for peer in peers {
             precondition(peer.match < peer.next, "progress runs backwards")
             precondition(peer.match <= log.lastIndex, "a peer agrees with more than there is")

@@ -55,7 +55,11 @@ package struct RaftLimits: Equatable, Sendable {
     /// Voters in one membership; a promotion beyond it is refused.
     package var votersMax = 9
     /// Voters and learners in one membership; an addition beyond it is refused.
-    package var membersMax = 128
+    package var membersMax = 500
+    /// Members that all get each entry at once; beyond it learners get entries in batches.
+    package var unpacedMembersMax: Int = 16
+    /// What each member adds to the pause between two such batches: 25 ms with 500 members.
+    package var batchPausePerMember: Span = .microseconds(50)
 
     package init() {}
 

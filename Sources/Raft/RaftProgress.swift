@@ -27,6 +27,8 @@ struct RaftProgress: Equatable, Sendable {
     var inFlight = RaftInflights()
     /// The commit index that the member was last told.
     var commitSent: UInt64 = 0
+    /// Until the member has been told that this entry is committed, it waits for no batch.
+    var awaitedIndex: UInt64 = 0
     /// The highest heartbeat round it answered.
     var round: UInt64 = 0
     var contact: RaftMemberContact

@@ -1,8 +1,12 @@
 import APIServer
 import Base
+import Control
 import Daemon
+import Gossip
+import JSON
 import Objects
 import Raft
+import Store
 import Testing
 
 @Suite struct NodeLimitTests {
@@ -18,5 +22,76 @@ import Testing
         let name = try #require(MachineName("machine-2"))
         let rejection = machine.core.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in true }
         #expect(rejection?.code == code)
+    }
+
+    private func name(_ number: Int) throws -> MachineName {
+        try #require(MachineName("machine-\(number)"))
+    }
+
+    /// Gossip tells of a node, whose tags say whether it runs version 0.13.
+    private func meet(_ number: Int, isOld: Bool, on machine: inout OneMachine) throws {
+        var tags = ["api": "6443", "raft": "7947"]
+        if !isOld { tags["lease"] = "6000" }
+        let address = PeerAddress(ip: "192.0.2.\(number)", port: 7946)
+        let record = GossipMember(
+            name: try name(number), address: address, incarnation: isOld ? 1 : 2, tags: tags)
+        let payload = GossipCodec.encode(GossipDatagram(.gossip, rumors: [.member(record)]))
+        machine.give(.datagram(from: record.name, address: address, payload: payload))
+        for _ in 0..<3 { machine.wake(after: .milliseconds(20)) }
+    }
+
+    @Test func `a cluster outgrows version 0.13 only when its last such node is upgraded`() throws {
+        var machine = try OneMachine { $0.limits.membersBesideOldNodesMax = 2 }
+        try meet(2, isOld: true, on: &machine)
+        #expect(
+            machine.core.limitRejection(of: try name(3))?.message
+                == "version 0.13 supports at most 2 nodes, and node \"machine-2\" is not known to "
+                + "run a later one; upgrade or remove it")
+        machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-3"}}"#)
+        try meet(3, isOld: false, on: &machine)
+        #expect(machine.core.raft.membership.learners == [try name(2)])
+        #expect(machine.core.warningCounts["NodeLimitReached"] == 1)
+        try meet(2, isOld: false, on: &machine)
+        #expect(machine.core.raft.membership.learners == [try name(2), try name(3)])
+        #expect(machine.core.limitRejection(of: try name(4)) == nil)
+    }
+
+    @Test func `a cluster beyond the old limit takes no old node, and still takes others`() throws {
+        var machine = try OneMachine { $0.limits.membersBesideOldNodesMax = 1 }
+        #expect(
+            machine.core.limitRejection(of: try name(2), isUpgraded: false)?.message
+                == "version 0.13 supports at most 1 nodes; upgrade podmesh on this node")
+        try meet(2, isOld: true, on: &machine)
+        try meet(3, isOld: false, on: &machine)
+        #expect(machine.core.raft.membership.learners == [try name(3)])
+    }
+
+    @Test func `a node that would get no Pod addresses cannot join`() throws {
+        let pods = try #require(IPv4Network("10.244.0.0/23"))
+        var machine = try OneMachine { $0.control.clusterCIDR = pods }
+        #expect(machine.core.limitRejection(of: try name(2)) == nil)
+        try meet(2, isOld: false, on: &machine)
+        let message = machine.core.limitRejection(of: try name(3))?.message
+        #expect(message?.hasPrefix("network.podCIDR 10.244.0.0/23 has Pod addresses for 2") == true)
+    }
+
+    @Test func `a node that was just admitted holds the last place for ten minutes`() throws {
+        var machine = try OneMachine { $0.raft.limits.membersMax = 2 }
+        let wall = WallTime(seconds: 1_700_000_000)
+        let certified = MachineRecord.Certified(
+            serial: 1, authority: "1", issuedAt: wall, expiry: wall + .minutes(60))
+        let record = MachineRecord(name: try name(2), certified: certified, vaultKey: [1])
+        machine.give(.bootstrap([.put(MachineRecord.key(of: record.name), record.document.bytes)]))
+        let token = Precondition.absent(DaemonCore.key(ofToken: "none"))
+        machine.give(
+            .identity(
+                Ticket(1), .admit(try name(3), certified, vaultKey: [1], boxes: [:], token: token)))
+        #expect(
+            machine.identityRefusals[Ticket(1)]?.message
+                == "the cluster has reached its limit of 2 nodes; remove one with "
+                + "\"podmesh members remove\"")
+        #expect(machine.core.limitRejection(of: try name(2)) == nil)
+        machine.give(.wallTime(wall + .minutes(10)))
+        #expect(machine.core.limitRejection(of: try name(3)) == nil)
     }
 }

@@ -20,6 +20,7 @@ struct Cluster {
         /// Between two faults.
         var faultInterval = Span.milliseconds(300)
         var changesMembership = false
+        var pacesLearners = false
         var usesCodec = false
         var reads = RaftReadMode.readIndex
         /// How far a clock's rate may be from the true one, either way, in thousandths.
@@ -350,6 +351,10 @@ struct Cluster {
         try checker.restart(machines[number], disk.snapshot)
         var configuration = RaftConfiguration(name: machines[number].name)
         configuration.limits = .small
+        if options.pacesLearners {
+            configuration.limits.unpacedMembersMax = 1
+            configuration.limits.batchPausePerMember = .milliseconds(5)
+        }
         configuration.reads = options.reads
         let core = RaftCore(
             configuration: configuration, restored: restored,

@@ -155,6 +155,10 @@ extension DaemonCore {
             return nil
         }
         do throws(StatusError) {
+            // Admissions conflict on the keyring, so each is decided after the one before.
+            if case .admit(let name, _, _, _, _) = request, let full = limitRejection(of: name) {
+                throw full
+            }
             let decision = try identities.decide(request, identityView)
             guard decision.operations.isEmpty else { return decision }
             finishIdentity(number, nil, at: now, into: &out)

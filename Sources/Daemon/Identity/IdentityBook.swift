@@ -36,8 +36,13 @@ package struct IdentityBook: Sendable {
         if key == Keyring.key {
             keyring = json.flatMap(Keyring.init)
         } else if key.resource == "machines", let name = MachineName(key.name) {
+            let wasKnown: Bool = records[name] != nil
             records[name] = json.flatMap(MachineRecord.init)
-            names = records.keys.sorted()
+            if records[name] == nil {
+                names.removeAll { $0 == name }
+            } else if !wasKnown {
+                names.insert(name, at: names.lastIndex { $0 < name }.map { $0 + 1 } ?? 0)
+            }
         } else {
             return false
         }
