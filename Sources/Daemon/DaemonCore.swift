@@ -62,7 +62,7 @@ package struct DaemonCore: Sendable {
     /// Where members receive the log, as their last change said: asked for with every message.
     var raftAddresses: [MachineName: PeerAddress] = [:]
     /// What every Pod that is bound to this machine says in its text.
-    let ownMention: ByteSearch
+    let ownMention: NodeMention
     var policyState = PolicyState()
     var isLeaving = false
 
@@ -88,7 +88,7 @@ package struct DaemonCore: Sendable {
         func fork() -> Random { Random(seed: random.next()) }
         self.configuration = configuration
         self.store = store
-        ownMention = ByteSearch(for: Array("\"nodeName\":\"\(configuration.name)\"".utf8))
+        ownMention = NodeMention(of: configuration.name)
         identities = IdentityBook(store.snapshot)
         upkeep.installedSerial = configuration.certificate?.serial
         if configuration.hasMoved { upkeep.noteMove(at: now) }

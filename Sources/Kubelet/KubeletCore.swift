@@ -135,7 +135,9 @@ package struct KubeletCore: Sendable {
         case .documentsChanged(let changes): onDocumentsChanged(changes, now, &out)
         case .servicesChanged(let namespace, let services):
             sources.setServices(services, in: namespace)
-            advanceAll(now, &out)
+            for uid in order where pods[uid]?.needs.serviceNamespaces.contains(namespace) == true {
+                withPod(uid, now, &out) { $0.advance(&$1) }
+            }
         case .serviceChanged(let key, let json): sources.services[key.namespace]?[key.name] = json
         case .volumesChanged(let changes):
             reclaimer.onVolumesChanged(changes)
