@@ -117,6 +117,9 @@ package struct GossipCore: Sendable {
         deadline = earliestDeadline
     }
 
+    /// Takes a whole table without announcing its rows; simulated nodes share one this way.
+    package mutating func preload(_ table: AssignmentTable) { self.table = table }
+
     /// The record of this name as this machine sees it.
     package subscript(name: MachineName) -> GossipMember? {
         name == local.name ? local : members[name]

@@ -3,6 +3,7 @@ package import Base
 import Daemon
 package import JSON
 import Objects
+import Raft
 import Store
 
 /// What failures of machines would do to an application: a cluster of kind machines runs it, the
@@ -30,14 +31,16 @@ package struct ApplicationTrial {
         self.failures = failures.sorted { $0.after < $1.after }
     }
 
+    package static let nodesMax: Int = RaftLimits().membersMax
+
     private static let formLimit = Span.minutes(3)
     private static let startLimit = Span.minutes(5)
     private static let recoveryLimit = Span.minutes(5)
 
     /// Tells the timeline; true when as many Pods run at the end as before the failures.
     package func run(tell: (String) -> Void) -> Bool {
-        guard cluster.form(within: Self.formLimit) else {
-            tell("the cluster does not form: \(cluster.pending)")
+        if let problem = form() {
+            tell(problem)
             return false
         }
         tell("\(world.machineCount) nodes are Ready")
@@ -64,6 +67,21 @@ package struct ApplicationTrial {
         tell("\(running) Pods run after \(Self.seconds(world.now - begin)) s; time starts anew")
         timeline.problems.forEach { tell("  \($0)") }
         return fail(running, &timeline, tell)
+    }
+
+    /// Returns what went wrong. A large cluster starts prepared, because each join sends the
+    /// addresses of all nodes to all nodes, which is too much for one process.
+    private func form() -> String? {
+        guard world.machineCount > SimulationTask.machinesMax else {
+            return cluster.form(within: Self.formLimit)
+                ? nil : "the cluster does not form: \(cluster.pending)"
+        }
+        do {
+            try world.start(from: PreparedCluster(world))
+            return nil
+        } catch {
+            return error.text
+        }
     }
 
     private func fail(

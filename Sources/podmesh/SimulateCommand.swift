@@ -68,8 +68,12 @@ struct SimulateCommand: AsyncParsableCommand {
 
     func validate() throws {
         let bounds = 1...SimulationTask.machinesMax
-        guard machines.map(bounds.contains) ?? true, bounds.contains(nodes) else {
-            throw ValidationError("--machines and --nodes must be from 1 to \(bounds.upperBound)")
+        guard machines.map(bounds.contains) ?? true else {
+            throw ValidationError("--machines must be from 1 to \(bounds.upperBound)")
+        }
+        guard (1...ApplicationTrial.nodesMax).contains(nodes) else {
+            throw ValidationError(
+                "--nodes must be from 1 to \(ApplicationTrial.nodesMax), the limit of a cluster")
         }
         guard (seeds ?? 1) > 0 else { throw ValidationError("--seeds must be at least 1") }
         guard (1...64).contains(jobs) else { throw ValidationError("--jobs must be from 1 to 64") }

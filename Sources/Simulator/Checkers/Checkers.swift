@@ -17,6 +17,8 @@ struct Checkers {
     /// How often each rare branch was taken.
     var marks: [String: Int] = [:]
     var undecidedHistories = 0
+    /// How much rarer the cores' invariants are looked at, each look being of the whole Store.
+    var invariantsPauseFactor: Int = 1
 
     // Looking at the whole Store after each step would cost more than the step. A cluster that
     // lives for hours is looked at less often than one that lives for seconds.
@@ -44,7 +46,7 @@ struct Checkers {
         while sinceInvariants.count <= machine.number { sinceInvariants.append(0) }
         sinceInvariants[machine.number] += 1
         let pause = isEarly ? Self.stepsBetweenInvariants : Self.stepsBetweenInvariantsLater
-        guard sinceInvariants[machine.number] >= pause else { return nil }
+        guard sinceInvariants[machine.number] >= pause * invariantsPauseFactor else { return nil }
         sinceInvariants[machine.number] = 0
         return machine.core?.invariantsInPlace().map { "\(machine.name): \($0)" }
     }
@@ -62,10 +64,13 @@ extension DaemonCore {
 /// process on all machines together. Only StatefulSets give a name again, to a Pod with another
 /// UID.
 enum ContainerChecker {
-    static func doubles(_ machines: [VirtualMachine]) -> String? {
+    /// Asked whenever a container of that Pod starts, as only that can make a second one.
+    static func doubles(of pod: String, on machines: [VirtualMachine]) -> String? {
         var live: [String: String] = [:]
         for machine in machines where machine.isPowered {
-            for container in machine.runtime.containersInOrder where container.isLive {
+            let containers = machine.runtime.containers.values.filter { $0.podName == pod }
+            for container in containers.sorted(by: { $0.state.id < $1.state.id })
+            where container.isLive {
                 let owner = "\(container.podName)/\(container.state.name)"
                 let place = "\(machine.name)/\(container.state.id) of \(container.podUID)"
                 if let other = live.updateValue(place, forKey: owner) {

@@ -27,6 +27,8 @@ struct Trace {
     /// Whether the last things are kept, to be put into words. A run that fails is run again with
     /// this, because keeping costs more than stepping.
     var isKept: Bool
+    /// Off in a large world, where the digest would cost each node's Service rules as a script.
+    var isDigested: Bool = true
     private var ring: [Entry] = []
     private var next = 0
 
@@ -46,13 +48,13 @@ struct Trace {
     }
 
     mutating func effect(_ effect: DaemonEffect, _ machine: VirtualMachine, at now: Instant) {
-        TraceDigest.effect(effect, &digest)
+        if isDigested { TraceDigest.effect(effect, &digest) }
         guard isKept || sink != nil, TraceText.isWorthReading(effect) else { return }
         record(Entry(at: now, machine: machine.name.text, what: .effect(effect)))
     }
 
     /// Bytes that a machine sends or writes, once they are encoded.
-    mutating func bytes(_ bytes: [UInt8]) { digest.mix(bytes) }
+    mutating func bytes(_ bytes: [UInt8]) { if isDigested { digest.mix(bytes) } }
 
     mutating func note(_ text: String, _ machine: String = "world", at now: Instant) {
         digest.mix(text)

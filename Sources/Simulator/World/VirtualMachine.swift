@@ -73,6 +73,11 @@ final class VirtualMachine {
     /// When the core was last told the calendar's time, on the local clock.
     var wallToldAt: Instant?
 
+    /// Nil unless its steps are measured.
+    var meter: NodeMeter?
+    /// The applied index at which its Store was last shared.
+    var sharedIndex: UInt64 = 0
+
     /// What the sockets of a machine that is paused or busy keep.
     static let backlogMax = 4_000
 

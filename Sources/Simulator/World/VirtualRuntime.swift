@@ -237,7 +237,7 @@ package struct VirtualRuntime: Sendable {
     private mutating func runSandbox(
         _ wanted: SandboxConfiguration, _ wall: WallTime
     ) -> Result<RuntimeResponse, RuntimeError> {
-        let holder = sandboxesInOrder.first {
+        let holder = sandboxes.values.first {
             $0.podUID == wanted.podUID && $0.attempt == wanted.attempt
         }
         if let holder {
@@ -267,7 +267,7 @@ package struct VirtualRuntime: Sendable {
         guard let sandbox = sandboxes[sandboxID], sandbox.isReady else {
             return .failure(RuntimeError(.notFound, "sandbox \"\(sandboxID)\" is not running"))
         }
-        let holder = containersInOrder.first {
+        let holder = containers.values.first {
             $0.state.sandboxID == sandboxID && $0.state.name == wanted.name
                 && $0.state.attempt == wanted.attempt
         }
@@ -277,9 +277,12 @@ package struct VirtualRuntime: Sendable {
                     .alreadyExists, "the container's name is reserved for \"\(holder.state.id)\""))
         }
         let id = makeID("container")
+        // Like containerd, a container's status names its image by the repository's digest.
+        let image: ImageState = Self.image(String(wanted.image.trimmingPrefix("sha256:")))
         let state = ContainerState(
             id: id, sandboxID: sandboxID, name: wanted.name, attempt: wanted.attempt,
-            phase: .created, createdAt: wall, image: wanted.userImage, imageID: wanted.image,
+            phase: .created, createdAt: wall, image: wanted.userImage,
+            imageID: image.repoDigests.first ?? image.id,
             labels: wanted.labels, annotations: wanted.annotations)
         containers[id] = Container(
             state: state, podName: sandbox.podName, podUID: sandbox.podUID,

@@ -14,8 +14,7 @@ extension World {
         let (number, life, boot) = (machine.number, machine.life, machine.boot)
         switch effect {
         case .sendDatagram(let name, let address, let payload):
-            guard let peer = peer(name, at: address.ip) else { return }
-            network.send(datagram: payload, number, peer.number, at: now, into: &queue)
+            send(datagram: payload, from: machine, to: peer(name, at: address.ip))
         case .sendState(let name, let address, let payload):
             send(PeerFrame(.state, payload), from: machine, to: peer(name, at: address.ip))
         case .memberForgotten(let name): machine.peers[name] = nil
@@ -30,7 +29,7 @@ extension World {
         case .trustChanged: updateTrust(of: machine)
         case .renewCertificates: renewCertificates(of: machine)
         case .persist(let persist):
-            let records = persist.records.map { $0.encoded() }
+            let records = sharing == nil ? persist.records.map { $0.encoded() } : []
             for record in records { trace.bytes(record) }
             if machine.disk.persist(persist, records: records) {
                 queue.add(.synced(machine: number, boot: boot), at: now + syncTime(machine))
@@ -161,13 +160,23 @@ extension World {
         _ frame: PeerFrame, from machine: VirtualMachine, to peer: VirtualMachine?
     ) {
         guard let peer else { return }
+        machine.meter?.usage.noteSent(frame.bytes)
         network.send(frame: frame, machine.number, peer.number, at: now, into: &queue)
+    }
+
+    private func send(datagram: [UInt8], from machine: VirtualMachine, to peer: VirtualMachine?) {
+        guard let peer else { return }
+        machine.meter?.usage.noteSent(datagram)
+        network.send(datagram: datagram, machine.number, peer.number, at: now, into: &queue)
     }
 
     /// Who receives what is sent to that address, if the seal is for him.
     private func peer(_ name: MachineName, at ip: String) -> VirtualMachine? {
-        // Machines are few, and their names short: to compare them is faster than to hash one.
-        machines.first { $0.name == name && $0.address == ip }
+        // Where machines are few, to compare their short names is faster than to hash one.
+        let found: VirtualMachine? =
+            machines.count <= 16
+            ? machines.first { $0.name == name } : numbers[name].map { machines[$0] }
+        return found?.address == ip ? found : nil
     }
 
     func onMemberChanged(_ member: GossipMember, _ machine: VirtualMachine) {
@@ -274,7 +283,8 @@ extension World {
             }
         }
         let rule =
-            ContainerChecker.doubles(machines) ?? volumeRule(starting: container, on: machine)
+            ContainerChecker.doubles(of: container.podName, on: machines)
+            ?? volumeRule(starting: container, on: machine)
             ?? checkers.restarts.noteStart(
                 pod: container.podName, uid: container.podUID, container: container.state.name)
         if let rule { return fail(rule) }

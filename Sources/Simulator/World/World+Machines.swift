@@ -31,7 +31,7 @@ extension World {
         machine.armedAt = nil
         machine.wallToldAt = nil
         do {
-            let (restored, store) = try machine.disk.restore()
+            let (restored, store) = try sharing?.start ?? machine.disk.restore()
             machine.core = DaemonCore(
                 configuration: configuration(of: machine), restored: restored, store: store,
                 random: Random(seed: machine.random.next()), now: machine.clock.local(at: now),
@@ -41,6 +41,7 @@ extension World {
             return refuse(machine, error)
         }
         if machine.isDamaged { return fail("\(machine.name) starts from a damaged disk") }
+        sharing?.preload(machine, at: now)
         checkers.forget(machine)
         updateTrust(of: machine)
         openStorageKeys(of: machine)
@@ -136,7 +137,7 @@ extension World {
 
     // MARK: What a machine is told at its start
 
-    private func configuration(of machine: VirtualMachine) -> DaemonConfiguration {
+    func configuration(of machine: VirtualMachine) -> DaemonConfiguration {
         var kubelet = KubeletConfiguration(
             nodeName: machine.name.text, addresses: [machine.address])
         kubelet.clusterDNS = [machine.address]
@@ -160,7 +161,7 @@ extension World {
         fencing.lease = fencing.lease * plan.times.log
         kubelet.fencing = fencing
         var control = ControlConfiguration(
-            clusterCIDR: Self.pods, serviceCIDR: Self.services, authorityPEM: "authority")
+            clusterCIDR: pods, serviceCIDR: Self.services, authorityPEM: "authority")
         control.fencing = fencing
         var daemon = DaemonConfiguration(
             name: machine.name, address: machine.address, apiPort: Self.apiPort,
@@ -169,25 +170,34 @@ extension World {
             api: APIConfiguration(serviceNetwork: Self.services), control: control,
             kubelet: kubelet,
             proxy: ServiceProxy.Configuration(
-                clusterCIDR: Self.pods, serviceCIDR: Self.services),
+                clusterCIDR: pods, serviceCIDR: Self.services),
             clusterDomain: "cluster.local")
         // The Stores of these clusters are small, and new controllers shall take several steps.
-        daemon.limits.controlLoadMax = 16
-        daemon.api.limits.scanObjectsMin = 4
+        if sharing == nil {
+            daemon.limits.controlLoadMax = 16
+            daemon.api.limits.scanObjectsMin = 4
+        } else {
+            // Nodes that share their state have no disk for a snapshot.
+            daemon.raft.limits.snapshotAfterEntries = .max
+            daemon.raft.limits.snapshotAfterBytes = .max
+        }
         return daemon
     }
 
-    private static let pods = network(10 << 24 | 244 << 16)
+    /// Each node takes a /24.
+    private var pods: IPv4Network {
+        Self.network(10 << 24 | 244 << 16, prefix: machinesMax > 256 ? 15 : 16)
+    }
     private static let services = network(10 << 24 | 96 << 16)
 
-    private static func network(_ number: UInt32) -> IPv4Network {
-        guard let network = IPv4Network(IPv4Address(number: number), prefix: 16) else {
-            preconditionFailure("16 is a prefix length")
+    private static func network(_ number: UInt32, prefix: Int = 16) -> IPv4Network {
+        guard let network = IPv4Network(IPv4Address(number: number), prefix: prefix) else {
+            preconditionFailure("\(prefix) is no prefix length")
         }
         return network
     }
 
-    private static let facts = MachineFacts(
+    static let facts = MachineFacts(
         cpuMilli: 4_000, memoryBytes: 8 << 30, ephemeralStorageBytes: 50 << 30)
 
     private var firstDocuments: [Operation] {

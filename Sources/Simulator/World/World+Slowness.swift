@@ -35,7 +35,9 @@ extension World {
             machine.busyUntil = now + machine.timePerInput
             return false
         }
-        if machine.backlog.count < VirtualMachine.backlogMax { machine.backlog.append(delivery) }
+        if machine.backlog.count < VirtualMachine.backlogMax || machine.meter != nil {
+            machine.backlog.append(delivery)
+        }
         if !machine.isPaused, machine.backlog.count == 1 { awaitWork(machine) }
         return true
     }
@@ -44,7 +46,9 @@ extension World {
     func workOff(_ machine: VirtualMachine) {
         guard !machine.isPaused, !machine.backlog.isEmpty else { return }
         coverage.note(.slowMachine)
-        let count = min(machine.backlog.count, 1 + machine.random.below(Self.gatheredMax))
+        // A measured node takes all that has arrived, as the shell does.
+        let most: Int = machine.meter == nil ? 1 + machine.random.below(Self.gatheredMax) : .max
+        let count = min(machine.backlog.count, most)
         let deliveries = machine.backlog.prefix(count)
         machine.backlog.removeFirst(count)
         machine.busyUntil = now + machine.timePerInput * Int64(count)

@@ -24,6 +24,8 @@ package final class World {
     var workload: Workload
     /// Nil in a world without CSI volumes.
     var storage: VirtualStorage?
+    /// Nil unless the world started from a ``PreparedCluster``.
+    var sharing: SharedState?
     var checkers = Checkers()
     var trace: Trace
     var documentsRead = DocumentsRead()
@@ -206,7 +208,7 @@ package final class World {
             guard let message = try? RaftCodec.decode(frame.bytes) else {
                 return fail("a Raft message of \(sender) cannot be decoded")
             }
-            give(.raft(from: sender, message), to: machines[to])
+            give(.raft(from: sender, sharing?.shared(message) ?? message), to: machines[to])
         }
     }
 
@@ -219,7 +221,9 @@ package final class World {
         guard machine.isUp else { return }
         trace.input(input, machine, at: now)
         let local = tellTime(machine)
+        let start: Span? = machine.meter?.cpuTime()
         machine.core?.step(input, at: local, into: &outbox)
+        machine.chargeStep(since: start, at: now)
         finishStep(of: machine)
     }
 
@@ -228,7 +232,9 @@ package final class World {
         guard machine.isUp, !inputs.isEmpty else { return }
         for input in inputs { trace.input(input, machine, at: now) }
         let local = tellTime(machine)
+        let start: Span? = machine.meter?.cpuTime()
         machine.core?.step(inputs, at: local, into: &outbox)
+        machine.chargeStep(since: start, at: now)
         finishStep(of: machine)
     }
 
@@ -250,6 +256,7 @@ package final class World {
         // Before its effects: a machine that dies between two of them has told of changes already.
         guard let glance = machine.core?.glance() else { return }
         noteChanges(of: machine, at: glance.revision)
+        sharing?.shareStore(of: machine, at: glance.appliedIndex)
         perform(of: machine)
         guard machine.isUp else { return }
         arm(machine)
@@ -290,8 +297,11 @@ package final class World {
     }
 
     /// Machines that talk without end would take all the steps there are: busy ones take some
-    /// hundred a second.
-    private var stepsMax: Int { 1_000_000 + Int((now - .zero).seconds) * 300 * machinesMax }
+    /// hundred a second. When hundreds start at once, each hears of every other many times.
+    private var stepsMax: Int {
+        let start: Int = max(1_000_000, 40 * machinesMax * machinesMax)
+        return start + Int((now - .zero).seconds) * 300 * machinesMax
+    }
     /// How many machines may come in place of others, or besides them.
     private static let newcomersMax = 8
     private static let wallTimePeriod = Span.milliseconds(100)
