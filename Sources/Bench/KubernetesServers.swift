@@ -11,9 +11,14 @@ struct KubernetesServers: RaftServers {
 
     private static let port = 6443
 
-    /// - Parameter programs: the folder with `kube-apiserver` and the others, and with `etcd`
-    ///   unless that of the system will do.
-    init(programs: String, machine: Int, network: BenchNetwork, folder: String) throws {
+    /// - Parameters:
+    ///   - programs: the folder with `kube-apiserver` and the others, and with `etcd` unless that
+    ///     of the system will do.
+    ///   - components: what runs beside the API server, with further arguments for each.
+    init(
+        programs: String, machine: Int, network: BenchNetwork, folder: String,
+        components: [String: [String]] = ["kube-controller-manager": [], "kube-scheduler": []]
+    ) throws {
         self.machine = machine
         try PodmeshServers.configure(machine, voters: 1, folder)
         let (own, address) = ("\(folder)/\(machine)", BenchNetwork.address(machine))
@@ -57,9 +62,9 @@ struct KubernetesServers: RaftServers {
                 ]),
         ]
         try Self.waitUntilReady(network, machine, kubeconfig, logs: own)
-        for name in ["kube-controller-manager", "kube-scheduler"] {
+        for (name, arguments) in components.sorted(by: { $0.key < $1.key }) {
             let alone = ["--leader-elect=false", "--secure-port=0"]
-            processes.append(try start(name, ["--kubeconfig=\(kubeconfig)"] + alone))
+            processes.append(try start(name, ["--kubeconfig=\(kubeconfig)"] + alone + arguments))
         }
         self.processes = processes
     }

@@ -104,7 +104,7 @@ enum PodConnection {
 
     // MARK: Connections
 
-    private static func perform(
+    static func perform(
         _ requests: [ExchangeHandler.Request], _ settings: Settings,
         onSent: @escaping @Sendable (Int) -> Void = { _ in }
     ) async throws -> [ExchangeHandler.Answer] {
@@ -116,7 +116,7 @@ enum PodConnection {
         return try await promise.futureResult.get()
     }
 
-    private static func connect(
+    static func connect(
         _ settings: Settings, _ handler: @autoclosure @escaping @Sendable () -> ExchangeHandler
     ) async throws -> any Channel {
         let context = try settings.identity.makeTLS()

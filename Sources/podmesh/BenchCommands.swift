@@ -15,7 +15,7 @@ struct BenchCommand: AsyncParsableCommand {
             BenchRaftCommand.self, BenchStoreCommand.self, BenchNoiseCommand.self,
             BenchMeshCommand.self, BenchPodsCommand.self, BenchProbesCommand.self,
             BenchJSONCommand.self, BenchAPICommand.self, BenchLoadCommand.self,
-            MeshAgentCommand.self,
+            MeshAgentCommand.self, BenchClusterCommand.self, BenchSchedulerCommand.self,
         ])
 }
 
