@@ -1,4 +1,5 @@
 import Base
+import CMalloc
 import Glibc
 import Simulator
 
@@ -25,11 +26,9 @@ package struct ClusterBench: Sendable {
         for nodes in sizes {
             var leader: (any Sendable)? = try measure(nodes: nodes, &table, &notes)
             // Only now are the other nodes gone, with which the leader shared its Store.
-            let before: Int? = withExtendedLifetime(leader) { Heap.allocatedBytes }
+            let before: Int = withExtendedLifetime(leader) { Self.heapBytes }
             leader = nil
-            let bytes: Double? = Heap.allocatedBytes.flatMap { after in
-                before.map { Double($0 - after) }
-            }
+            let bytes: Double = Double(before - Self.heapBytes)
             table.append(Figure("    the leader's memory (heap)", .bytes, bytes))
         }
         return table.isEveryBoundMet
@@ -81,6 +80,12 @@ package struct ClusterBench: Sendable {
             Figure("        which at 1 Gbit/s take", .seconds, Double(usage.bytesSent) * 8 / 1e9),
         ]
         for figure in figures { table.append(figure) }
+    }
+
+    /// Unlike resident memory, this falls by exactly what is freed.
+    private static var heapBytes: Int {
+        let heap: mallinfo2 = mallinfo2()
+        return heap.uordblks + heap.hblkhd
     }
 
     private static func cpuTime() -> Span {

@@ -58,7 +58,7 @@ import Testing
             "Bench",
             node + [
                 "Foundation", "Glibc", "Dispatch", "Synchronization", "NIOCore", "NIOPosix",
-                "NIOHTTP1", "NIOHTTP2", "NIOSSL", "NIOTLS", "NIOConcurrencyHelpers",
+                "NIOHTTP1", "NIOHTTP2", "NIOSSL", "NIOTLS", "NIOConcurrencyHelpers", "CMalloc",
             ]
         ),
         (
