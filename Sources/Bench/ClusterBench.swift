@@ -56,22 +56,19 @@ package struct ClusterBench: Sendable {
             Figure(
                 "        sent, each second", .bytes, idle.map { Double($0.bytesSent) / seconds }))
         tellProgress("killing a learner…")
-        let repair: ScaleTrial.Repair = try trial.kill(leader: false)
-        append(repair, of: "a learner", bound: .atMost(Self.repairSecondsMax), to: &table)
+        append(try trial.kill(leader: false), of: "a learner", to: &table)
         tellProgress("killing the leader…")
-        append(try trial.kill(leader: true), of: "the leader", bound: nil, to: &table)
+        append(try trial.kill(leader: true), of: "the leader", to: &table)
         return trial.leaderState
     }
 
-    private func append(
-        _ repair: ScaleTrial.Repair, of victim: String, bound: Figure.Bound?,
-        to table: inout FigureTable
-    ) {
+    private func append(_ repair: ScaleTrial.Repair, of victim: String, to table: inout FigureTable)
+    {
         let usage: NodeUsage = repair.usage
         let figures: [Figure] = [
             Figure(
                 "    \(victim) dies with \(repair.lostPods) Pods: repaired after", .seconds,
-                repair.duration.seconds, bound: bound),
+                repair.duration.seconds, bound: .atMost(Self.repairSecondsMax)),
             Figure("        detected after", .seconds, repair.detection.seconds),
             Figure("        the leader's CPU", .milliseconds, usage.cpu.seconds * 1_000),
             Figure("        its longest step", .milliseconds, usage.longestStep.seconds * 1_000),

@@ -10,7 +10,7 @@ struct BenchClusterCommand: AsyncParsableCommand {
         discussion: """
             Runs 50 and then 500 nodes with 100 Pods each in the simulator, and cuts the power of \
             a learner and then of the leader. The voters' real CPU time counts as virtual time; \
-            bandwidth is unlimited. See docs/performance.md.
+            bandwidth is unlimited. Takes about 8 minutes and 6 GB. See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
