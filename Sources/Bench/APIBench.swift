@@ -238,7 +238,10 @@ package struct APIBench: Sendable {
     private func measure(_ line: Line, _ clusters: [BenchCluster]) throws -> [Finding] {
         tellProgress("\(line.name)…")
         let rounds = try (0..<(isQuick ? 3 : 5)).map { _ in
-            try clusters.map { try load(line, $0) }
+            try clusters.map { cluster in
+                Self.waitUntilIdle(clusters)
+                return try load(line, cluster)
+            }
         }
         return clusters.indices.map { index in
             func median(_ figure: (Finding) -> Double) -> Double {
@@ -248,6 +251,17 @@ package struct APIBench: Sendable {
             return Finding(
                 rate: median(\.rate), median: median(\.median), slowest: median(\.slowest),
                 processor: median(\.processor))
+        }
+    }
+
+    /// Lets schedulers and garbage collectors finish what the last turn has left them, for up to
+    /// 30 s. It would otherwise slow the next turn, which is the other side's.
+    private static func waitUntilIdle(_ clusters: [BenchCluster]) {
+        func used() -> Double { clusters.reduce(0) { $0 + $1.servers.processorSeconds } }
+        for _ in 0..<120 {
+            let before: Double = used()
+            usleep(250_000)
+            if used() - before < 0.04 { return }
         }
     }
 

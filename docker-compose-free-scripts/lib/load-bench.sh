@@ -14,6 +14,7 @@ bench_burst() {
             awk -W interactive '$3 == "Running" && !seen[$1]++ && ++count == 40 {exit}'
         since "$start"
         kubectl delete pods --all >/dev/null
+        sleep 2
     done | summary burst s
     "$scripts/down" >/dev/null
 }
