@@ -37,6 +37,18 @@ remove_tree() {
     done
 }
 
+# conda_program NAME=VERSION=BUILD DIRECTORY: puts conda-forge's program NAME there.
+conda_program() {
+    command -v micromamba >/dev/null ||
+        fail "${1%%=*} comes from conda-forge: install micromamba, and run this again"
+    prefix=$root/.build/conda
+    remove_tree "$prefix"
+    micromamba create --yes --quiet --no-deps --override-channels --channel conda-forge \
+        --prefix "$prefix" "$1" >/dev/null || fail "cannot install $1 from conda-forge"
+    install -D --target-directory "$2" "$prefix/bin/${1%%=*}"
+    remove_tree "$prefix"
+}
+
 # The address that the configuration of a machine gives it.
 address_of() {
     [ -r "$configs/$1.yaml" ] || fail "no such node: $1 ($configs/$1.yaml is missing)"
