@@ -32,6 +32,10 @@ import Testing
         ),
         ("PullCredentials", "Docker config JSON", "auths auth password"),
         ("PodResources", "cgroup files", "memory.oom.group memory.swap.max"),
+        (
+            "ContainerBuilder", "sysctls",
+            "net.ipv4.ip_unprivileged_port_start net.ipv4.ping_group_range"
+        ),
         ("PodEnvironment", "Service name", "kubernetes"),
         ("PodLifecycle+Resize", "the kubelet's own record", "pod"),
         ("AutoscalerMetric", "`status` is a MetricStatus", "type current container"),

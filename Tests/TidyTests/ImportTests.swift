@@ -65,6 +65,7 @@ import Testing
             "Fuzz",
             node + [
                 "Glibc", "Synchronization", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOWebSocket",
+                "Foundation", "SwiftProtobuf",
             ]
         ),
         ("podmesh-fuzz", ["Base", "Fuzz", "Foundation", "ArgumentParser"]),

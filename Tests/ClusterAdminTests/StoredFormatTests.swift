@@ -1,0 +1,72 @@
+import Base
+import ClusterAdmin
+import ContainerRuntime
+import Disk
+import Foundation
+import HostSystem
+import Kubelet
+import PKI
+import Raft
+import Store
+import TestSupport
+import Testing
+
+/// Data that released versions wrote still opens.
+///
+/// Each archive in `Tests/Formats` holds the `data` directory of a throwaway cluster of one node,
+/// and a `backup` of it. The ConfigMap `in-snapshot` is in its snapshot, `in-wal` only in its WAL.
+/// Since 0.14.0, `kubelet` has the records of one staged and published CSI volume.
+@Suite struct StoredFormatTests {
+    func configMaps(in store: StoreCore) -> [String] {
+        store.snapshot.list(.namespace(group: "", resource: "configmaps", namespace: "default"))
+            .map(\.key.name).filter { $0.hasPrefix("in-") }
+    }
+
+    func unpack(_ version: String) throws -> TestFolder {
+        let folder = try TestFolder()
+        let archive = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../Formats/\(version).tar.gz").standardizedFileURL.path
+        try SystemCommand.run("tar", ["-xzf", archive, "-C", folder.path])
+        return folder
+    }
+
+    @Test(arguments: ["0.14.0"])
+    func `CSI records and the list of volume directories open`(version: String) throws {
+        let folder = try unpack(version)
+        let points = CSIFiles(root: "\(folder.path)/kubelet").mountPoints()
+        #expect(points.map { $0.podUID != nil } == [true, false])
+        #expect(
+            points.allSatisfy { $0.driver == "loop.test.podmesh.io" && $0.attachmentUID != nil })
+        let directories = try LocalVolumeDirectories(dataDirectory: "\(folder.path)/data").read()
+        #expect(directories == ["/var/lib/podmesh/volumes", "/var/lib/volumes"])
+    }
+
+    @Test(arguments: ["0.13.0", "0.14.0"])
+    func `the data directory, WAL, snapshot and backup open`(version: String) throws {
+        let folder = try unpack(version)
+        let path = "\(folder.path)/data"
+        let identity = try IdentityDirectory(dataDirectory: path).read()
+        let keys = try #require(identity.storageKeys)
+        let directory = try DataDirectory.open(path, clusterID: identity.clusterID)
+        let snapshot = try #require(try SnapshotFile(directory: path, keys: keys).open())
+        var store = try snapshot.loadStore()
+        #expect(configMaps(in: store) == ["in-snapshot"])
+
+        let (_, records) = try WriteAheadLog.open(
+            directory: directory.logPath, mayCreate: false, keys: keys)
+        let restored = try RaftRestoredState.replay(
+            records: records, snapshot: snapshot.raftMetadata())
+        for entry in restored.entries {
+            if case .command(let bytes) = entry.payload {
+                _ = store.apply(bytes, index: entry.index)
+            } else {
+                store.skip(index: entry.index)
+            }
+        }
+        #expect(configMaps(in: store) == ["in-snapshot", "in-wal"])
+
+        let opener = try KeyEnvelope.Opener(dataDirectory: path)
+        let backup = try SnapshotArchive(opening: "\(folder.path)/backup", with: opener).summary()
+        #expect(backup.clusterID == identity.clusterID && backup.objects == store.snapshot.count)
+    }
+}
