@@ -1,11 +1,14 @@
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
+import GRPCProtobuf
 import HostSystem
 package import Kubelet
+import SwiftProtobuf
 
 /// Performs a ``CSIRequest``. Each call has a connection of its own, so that a driver may restart
 /// between calls, and one that hangs holds up nothing else.
 package struct CSIClient: Sendable {
+    private static let node: String = "csi.v1.Node"
     private static let registration: String = "pluginregistration.Registration"
 
     private let files: CSIFiles
@@ -20,9 +23,10 @@ package struct CSIClient: Sendable {
         switch request {
         case .inspect(let socket): return .plugin(try await inspect(socket))
         case .notify(let socket, let error):
-            var status: WireMessage = WireMessage()
-            status.append(1, error == nil ? 1 : 0)
-            status.append(2, error ?? "")
+            let status: Pluginregistration_RegistrationStatus = .with {
+                $0.pluginRegistered = error == nil
+                $0.error = error ?? ""
+            }
             try await send("NotifyRegistrationStatus", status, to: socket, Self.registration)
         case .stage(let call):
             try await onThreadOfItsOwn { try files.prepare(call.point) }
@@ -39,15 +43,15 @@ package struct CSIClient: Sendable {
         case .unpublish(let point, let endpoint, let subPaths):
             // They would keep the file system mounted whatever the driver does.
             try await onThreadOfItsOwn { try PodFiles.unmount(below: subPaths) }
-            try await unmount(point, "NodeUnpublishVolume", endpoint)
+            try await unmount(point, "NodeUnpublishVolume", endpoint) { $0.unpublish }
         case .unstage(let point, let endpoint):
-            try await unmount(point, "NodeUnstageVolume", endpoint)
+            try await unmount(point, "NodeUnstageVolume", endpoint) { $0.unstage }
         case .expand(let call, let bytes):
             try await send("NodeExpandVolume", messages(call).expand(to: bytes), to: call.endpoint)
         case .statistics(let call):
-            let response: WireMessage = try await send(
+            let response: Csi_V1_NodeGetVolumeStatsResponse = try await fetch(
                 "NodeGetVolumeStats", messages(call).statistics, to: call.endpoint)
-            return .fileSystem(MachineStatistics.FileSystem(volumeStatistics: response))
+            return .fileSystem(MachineStatistics.FileSystem(response))
         }
         return .done
     }
@@ -57,36 +61,39 @@ package struct CSIClient: Sendable {
     }
 
     private func inspect(_ socket: String) async throws -> CSIPlugin {
-        let info: WireMessage = try await send("GetInfo", to: socket, Self.registration)
-        let versions: [String] = info.messages(4).map { String(decoding: $0.bytes, as: UTF8.self) }
-        guard info.text(1) == "CSIPlugin",
+        let info: Pluginregistration_PluginInfo = try await fetch(
+            "GetInfo", to: socket, Self.registration)
+        let versions: [String] = info.supportedVersions
+        guard info.type == "CSIPlugin",
             versions.contains(where: { $0.hasPrefix("1.") || $0.hasPrefix("v1.") })
         else {
             throw Kubelet.RuntimeError(
                 .invalidArgument,
-                "plugin \(info.text(2)) is a \(info.text(1)) of versions \(versions); only CSI 1.x "
+                "plugin \(info.name) is a \(info.type) of versions \(versions); only CSI 1.x "
                     + "plugins are supported")
         }
         let endpoint: String =
-            info.text(3).isEmpty ? socket : String(info.text(3).trimmingPrefix("unix://"))
-        let node: WireMessage = try await send("NodeGetInfo", to: endpoint)
+            info.endpoint.isEmpty ? socket : String(info.endpoint.trimmingPrefix("unix://"))
+        let node: Csi_V1_NodeGetInfoResponse = try await fetch("NodeGetInfo", to: endpoint)
         var plugin: CSIPlugin = CSIPlugin(
-            name: info.text(2), endpoint: endpoint, nodeID: node.text(1))
-        plugin.volumesMax = Int64(bitPattern: node.number(2))
-        plugin.topology = node.message(3).map(1)
+            name: info.name, endpoint: endpoint, nodeID: node.nodeID)
+        plugin.volumesMax = node.maxVolumesPerNode
+        plugin.topology = node.accessibleTopology.segments
+        let offered: Csi_V1_NodeGetCapabilitiesResponse = try await fetch(
+            "NodeGetCapabilities", to: endpoint)
         plugin.capabilities = Set(
-            try await send("NodeGetCapabilities", to: endpoint).messages(1).compactMap {
-                CSIPlugin.Capability(rawValue: $0.message(1).number(1))
-            })
+            offered.capabilities.compactMap { CSIPlugin.Capability(rawValue: $0.rpc.type) })
         return plugin
     }
 
-    private func unmount(_ point: CSIMountPoint, _ method: String, _ endpoint: String?) async throws
-    {
+    private func unmount(
+        _ point: CSIMountPoint, _ method: String, _ endpoint: String?,
+        request: (CSIMessages) -> some Message
+    ) async throws {
         if let endpoint {
             let call: CSICall = CSICall(endpoint: endpoint, point: point)
             do {
-                try await send(method, messages(call).volumeAndPath, to: endpoint)
+                try await send(method, request(messages(call)), to: endpoint)
             } catch let error as Kubelet.RuntimeError where error.code == .notFound {
                 // The volume was deleted while this node was away, or by an earlier call.
             }
@@ -94,11 +101,17 @@ package struct CSIClient: Sendable {
         try await onThreadOfItsOwn { try files.remove(point) }
     }
 
-    @discardableResult
+    /// For calls whose response says nothing.
     private func send(
-        _ method: String, _ message: WireMessage = WireMessage(), to socket: String,
-        _ service: String = "csi.v1.Node"
-    ) async throws -> WireMessage {
+        _ method: String, _ message: some Message, to socket: String, _ service: String = node
+    ) async throws {
+        let _: Google_Protobuf_Empty = try await fetch(method, message, to: socket, service)
+    }
+
+    private func fetch<Request: Message, Response: Message>(
+        _ method: String, _ message: Request = Google_Protobuf_Empty(), to socket: String,
+        _ service: String = node
+    ) async throws -> Response {
         let transport: HTTP2ClientTransport.Posix = try HTTP2ClientTransport.Posix(
             target: .unixDomainSocket(path: socket, authority: "localhost"),
             transportSecurity: .plaintext)
@@ -106,7 +119,12 @@ package struct CSIClient: Sendable {
         // Cancelled on return. A graceful shutdown would wait for a driver that hangs.
         async let _: Void? = try? client.runConnections()
         do {
-            return try await client.call(service, method, message, .within(deadline))
+            return try await client.unary(
+                request: ClientRequest(message: message),
+                descriptor: MethodDescriptor(fullyQualifiedService: service, method: method),
+                serializer: ProtobufSerializer<Request>(),
+                deserializer: ProtobufDeserializer<Response>(), options: .within(deadline)
+            ) { try $0.message }
         } catch let error as RPCError {
             throw Kubelet.RuntimeError(ofDriver: error)
         }

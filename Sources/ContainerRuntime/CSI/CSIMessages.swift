@@ -1,105 +1,96 @@
 import Kubelet
+import SwiftProtobuf
 
-/// Encodes the requests of `csi.v1.Node`, by the field numbers of the specification's `csi.proto`.
+/// The requests of `csi.v1.Node` for one call.
 struct CSIMessages {
     let call: CSICall
     let root: String
 
-    var stage: WireMessage {
-        var message: WireMessage = WireMessage()
-        message.append(1, call.point.handle)
-        message.append(2, call.publishContext)
-        message.append(3, path)
-        message.append(4, capability)
-        message.append(5, call.secrets)
-        message.append(6, call.volumeContext)
-        return message
+    var stage: Csi_V1_NodeStageVolumeRequest {
+        .with {
+            $0.volumeID = call.point.handle
+            $0.publishContext = call.publishContext
+            $0.stagingTargetPath = path
+            $0.volumeCapability = capability
+            $0.secrets = call.secrets
+            $0.volumeContext = call.volumeContext
+        }
     }
 
-    var publish: WireMessage {
-        var message: WireMessage = WireMessage()
-        message.append(1, call.point.handle)
-        message.append(2, call.publishContext)
-        message.append(3, stagingPath)
-        message.append(4, path)
-        message.append(5, capability)
-        message.append(6, call.isReadOnly ? 1 : 0)
-        message.append(7, call.secrets)
-        message.append(8, call.volumeContext)
-        return message
+    var publish: Csi_V1_NodePublishVolumeRequest {
+        .with {
+            $0.volumeID = call.point.handle
+            $0.publishContext = call.publishContext
+            $0.stagingTargetPath = stagingPath
+            $0.targetPath = path
+            $0.volumeCapability = capability
+            $0.readonly = call.isReadOnly
+            $0.secrets = call.secrets
+            $0.volumeContext = call.volumeContext
+        }
     }
 
-    /// For unstaging and unpublishing; other requests begin the same way.
-    var volumeAndPath: WireMessage {
-        var message: WireMessage = WireMessage()
-        message.append(1, call.point.handle)
-        message.append(2, path)
-        return message
+    var unstage: Csi_V1_NodeUnstageVolumeRequest {
+        .with {
+            $0.volumeID = call.point.handle
+            $0.stagingTargetPath = path
+        }
     }
 
-    var statistics: WireMessage {
-        var message: WireMessage = volumeAndPath
-        message.append(3, stagingPath)
-        return message
+    var unpublish: Csi_V1_NodeUnpublishVolumeRequest {
+        .with {
+            $0.volumeID = call.point.handle
+            $0.targetPath = path
+        }
     }
 
-    func expand(to bytes: Int64) -> WireMessage {
-        var range: WireMessage = WireMessage()
-        range.append(1, UInt64(clamping: bytes))
-        var message: WireMessage = volumeAndPath
-        message.append(3, range.bytes)
-        message.append(4, stagingPath)
-        message.append(5, capability)
-        message.append(6, call.secrets)
-        return message
+    var statistics: Csi_V1_NodeGetVolumeStatsRequest {
+        .with {
+            $0.volumeID = call.point.handle
+            $0.volumePath = path
+            $0.stagingTargetPath = stagingPath
+        }
+    }
+
+    func expand(to bytes: Int64) -> Csi_V1_NodeExpandVolumeRequest {
+        .with {
+            $0.volumeID = call.point.handle
+            $0.volumePath = path
+            $0.capacityRange.requiredBytes = max(0, bytes)
+            $0.stagingTargetPath = stagingPath
+            $0.volumeCapability = capability
+            $0.secrets = call.secrets
+        }
     }
 
     private var path: String { call.point.path(in: root) }
     private var stagingPath: String { call.staging?.path(in: root) ?? "" }
 
-    /// `VolumeCapability`.
-    private var capability: [UInt8] {
-        var message: WireMessage = WireMessage()
-        if call.point.isBlock {
-            message.append(1, [UInt8]())
-        } else {
-            var mount: WireMessage = WireMessage()
-            mount.append(1, call.fsType)
-            for flag in call.mountFlags { mount.append(2, flag) }
-            mount.append(3, call.mountGroup.map(String.init) ?? "")
-            message.append(2, mount.bytes)
-        }
-        var access: WireMessage = WireMessage()
-        access.append(1, call.accessMode.rawValue)
-        message.append(3, access.bytes)
-        return message.bytes
-    }
-}
-
-extension WireMessage {
-    fileprivate mutating func append(_ number: UInt64, _ map: [String: String]) {
-        for (key, value) in map.sorted(by: { $0.key < $1.key }) {
-            var entry: WireMessage = WireMessage()
-            entry.append(1, key)
-            entry.append(2, value)
-            append(number, entry.bytes)
+    private var capability: Csi_V1_VolumeCapability {
+        .with {
+            $0.accessMode.mode = call.accessMode.rawValue
+            if call.point.isBlock {
+                $0.block = Csi_V1_VolumeCapability.BlockVolume()
+            } else {
+                $0.mount.fsType = call.fsType
+                $0.mount.mountFlags = call.mountFlags.filter { !$0.isEmpty }
+                $0.mount.volumeMountGroup = call.mountGroup.map(String.init) ?? ""
+            }
         }
     }
 }
 
 extension MachineStatistics.FileSystem {
-    /// From a `NodeGetVolumeStatsResponse`.
-    init(volumeStatistics response: WireMessage) {
+    init(_ response: Csi_V1_NodeGetVolumeStatsResponse) {
         self.init()
-        for usage in response.messages(1) {
-            func figure(_ field: UInt64) -> Int64 { max(0, Int64(bitPattern: usage.number(field))) }
-            switch usage.number(4) {
-            case 1:
-                (availableBytes, capacityBytes, reportedUsedBytes) = (
-                    figure(1), figure(2), figure(3)
-                )
-            case 2: (inodesFree, inodes) = (figure(1), figure(2))
-            default: break
+        for usage in response.usage {
+            let (free, total): (Int64, Int64) = (max(0, usage.available), max(0, usage.total))
+            switch usage.unit {
+            case .bytes:
+                (availableBytes, capacityBytes) = (free, total)
+                reportedUsedBytes = max(0, usage.used)
+            case .inodes: (inodesFree, inodes) = (free, total)
+            case .unknown, .UNRECOGNIZED: break
             }
         }
     }
