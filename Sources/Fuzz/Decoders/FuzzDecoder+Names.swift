@@ -29,7 +29,7 @@ extension FuzzDecoder {
         })
 }
 
-private enum DNSSamples {
+enum DNSSamples {
     static let replies = [
         DNSAnswer(
             answers: (0..<60).map { number in
