@@ -4,6 +4,7 @@ import HostNetwork
 import HostSystem
 import Kubelet
 import Logging
+import NIOConcurrencyHelpers
 import NodeConfiguration
 
 /// Tells the kubelet what the machine is, whether it can run Pods, which containers exit, and which
@@ -11,6 +12,7 @@ import NodeConfiguration
 struct RuntimeWatch: Sendable {
     let configuration: MachineConfiguration
     let shell: DaemonShell
+    private let sandboxProblems: NIOLockedValueBox<[HostProblem]> = NIOLockedValueBox([])
 
     /// How often the runtime is asked whether it is ready.
     private static let readinessPeriod: Duration = .seconds(5)
@@ -33,7 +35,8 @@ struct RuntimeWatch: Sendable {
         var reported: Reported = Reported()
         var problems: [HostProblem] = []
         var nextExamination: ContinuousClock.Instant = .now
-        var hasImported: Bool = false
+        var sandboxWatch: Task<Void, Never>?
+        defer { sandboxWatch?.cancel() }
         while !Task.isCancelled {
             var (isReady, message): (Bool, String) = await shell.runtime.readiness()
             if isReady, nextExamination <= .now {
@@ -46,10 +49,12 @@ struct RuntimeWatch: Sendable {
             }
             // A runtime that comes back may have another cgroup driver.
             if !isReady { nextExamination = .now }
-            report(problems + shell.network.problems, &reported)
-            if isReady, !hasImported {
+            report(
+                problems + shell.network.problems + sandboxProblems.withLockedValue { $0 },
+                &reported)
+            if isReady, sandboxWatch == nil {
                 await importImages(&reported)
-                hasImported = true
+                sandboxWatch = Task { await watchSandboxImage() }
             }
             report(isReady: isReady, message, &reported)
             try? await Task.sleep(for: message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
@@ -61,7 +66,20 @@ struct RuntimeWatch: Sendable {
             try? await shell.runtime.watchNotices { notice in
                 shell.deliver(.kubelet(.containerExited(id: notice.id)))
             }
+            SandboxImage(of: shell.runtime).forgetName()
             try? await Task.sleep(for: Self.readinessRetry)
+        }
+    }
+
+    /// Apart from the other checks, because a pull may hang.
+    private func watchSandboxImage() async {
+        while !Task.isCancelled {
+            let problem: HostProblem? = await SandboxImage(of: shell.runtime).restore(shell.logger)
+            // The first cause stays: a network error reads differently each time.
+            sandboxProblems.withLockedValue { known in
+                known = problem.map { [known.first ?? $0] } ?? []
+            }
+            try? await Task.sleep(for: Self.readinessPeriod)
         }
     }
 
@@ -98,6 +116,8 @@ struct RuntimeWatch: Sendable {
         var facts: MachineFacts = .ofThisMachine(
             disk: configuration.dataDirectory, runtime: version)
         facts.runtime = features
+        facts.runtime.defaultHandler = CrunAppArmor().defaultHandler(for: settings)
+        facts.runtime.hasUnprivilegedNetworking = configuration.hasOwnContainerd
         // Some file systems report another size each time.
         facts.ephemeralStorageBytes =
             reported.facts?.ephemeralStorageBytes ?? facts.ephemeralStorageBytes

@@ -1,3 +1,4 @@
+import ContainerRuntime
 import JSON
 package import NodeConfiguration
 
@@ -50,7 +51,7 @@ package struct ContainerdConfiguration: Sendable {
             address = "\(MachineConfiguration.ownContainerdSocket)"
             [\(cri)]
             restrict_oom_score_adj = true
-            \(hasBundledSandbox ? #"sandbox_image = "podmesh.local/pause:1""# : "")
+            \(hasBundledSandbox ? "sandbox_image = " + quoted(SandboxImage.bundledName) : "")
             [\(cri).cni]
             bin_dir = \(quoted(pluginDirectory))
             conf_dir = \(quoted(node.network.cniConfigurationDirectory))

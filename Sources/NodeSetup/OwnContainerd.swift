@@ -12,7 +12,7 @@ package enum OwnContainerd {
             node: node, registries: try Registries(contentsOf: Registries.path),
             pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
             runtimes: runtimes,
-            hasBundledSandbox: access("\(Installation.imageDirectory)/pause.tar", F_OK) == 0)
+            hasBundledSandbox: access(SandboxImage.bundledArchive, F_OK) == 0)
         // Before containerd would create it with a wider mode.
         try Folder.make(node.dataDirectory)
         try FileTree.remove("\(ContainerdConfiguration.directory)/certs.d")

@@ -30,14 +30,21 @@ package struct ImageArchives: Sendable {
         }
     }
 
+    static func importArchive(_ path: String, into runtime: RuntimeClient) throws(ShellError) {
+        guard access(path, R_OK) == 0 else {
+            throw ShellError(.other, "import an image", underlying: "cannot read \(path)")
+        }
+        // `ctr` reads no compressed archives; with --force, zcat passes others through.
+        let script: String =
+            #"zcat --force -- "$1" | ctr --address "$2" --namespace k8s.io images import -"#
+        try SystemCommand.run(
+            "sh", ["-c", script, "sh", path, runtime.endpoint], limit: .minutes(30))
+    }
+
     package func importPending(with runtime: RuntimeClient, _ logger: Logger) {
         for (path, stamp) in pending {
             do throws(ShellError) {
-                // `ctr` reads no compressed archives; with --force, zcat passes others through.
-                let script: String =
-                    #"zcat --force -- "$1" | ctr --address "$2" --namespace k8s.io images import -"#
-                try SystemCommand.run(
-                    "sh", ["-c", script, "sh", path, runtime.endpoint], limit: .minutes(30))
+                try Self.importArchive(path, into: runtime)
                 logger.info("imported image archive", metadata: ["file": "\(path)"])
                 mkdir(GuardFile.folder, 0o755)
                 try File(opening: Self.record, O_WRONLY | O_CREAT | O_APPEND)

@@ -13,6 +13,7 @@ extension RuntimeClient {
         else { return nil }
         let settings: RuntimeSettings = RuntimeSettings(parsing: status.info["config"] ?? "")
         usesSystemd.withLockedValue { $0 = settings.usesSystemd }
+        sandboxImage.withLockedValue { $0 = settings.sandboxImage ?? $0 }
         return settings
     }
 

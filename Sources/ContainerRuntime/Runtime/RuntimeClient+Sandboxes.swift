@@ -15,11 +15,17 @@ extension RuntimeClient {
             }
             if let cgroup = sandbox.cgroup { try self.makeCgroup(cgroup) }
         }
-        let created = try await runtime.runPodSandbox(
-            .with {
-                $0.config = request(for: sandbox)
-                $0.runtimeHandler = sandbox.runtimeHandler
-            }, options: options)
+        let created: Runtime_V1_RunPodSandboxResponse
+        do {
+            created = try await runtime.runPodSandbox(
+                .with {
+                    $0.config = request(for: sandbox)
+                    $0.runtimeHandler = sandbox.runtimeHandler
+                }, options: options)
+        } catch let error as RPCError {
+            sandboxImage.withLockedValue { $0 = SandboxImage.name(inFailure: error.message) ?? $0 }
+            throw error
+        }
         let state = try await sandboxState(created.podSandboxID, options)
         known.withLockedValue { $0.noteMade(state) }
         return state

@@ -21,6 +21,8 @@ package final class RuntimeClient: Sendable {
     let known = NIOLockedValueBox(KnownStates())
     /// Whether the runtime uses the systemd cgroup driver; see ``readSettings()``.
     let usesSystemd: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
+    /// The name of its pause image, once known.
+    let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
     /// The path of the runtime's socket.
     let endpoint: String
     let connection: GRPCClient<Transport>

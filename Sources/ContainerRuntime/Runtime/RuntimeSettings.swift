@@ -8,6 +8,10 @@ package struct RuntimeSettings: Sendable, Equatable {
     package var usesSystemd: Bool = false
     /// The OCI runtime's program.
     package var program: String = "runc"
+    /// A handler that runs runc with the same cgroup driver.
+    package var runcHandler: String?
+    /// Nil where containerd does not report it.
+    package var sandboxImage: String?
     package var pluginDirectories: [String] = []
     package var cniConfigurationDirectory: String = ""
 
@@ -26,6 +30,13 @@ package struct RuntimeSettings: Sendable, Equatable {
         let options: JSON? = json[path: ["containerd", "runtimes", name, "options"]]
         usesSystemd = options?["SystemdCgroup"]?.bool ?? false
         if let binary = options?["BinaryName"]?.string, !binary.isEmpty { program = binary }
+        if let runc = json[path: ["containerd", "runtimes", "runc"]],
+            runc["options"]?["SystemdCgroup"]?.bool ?? false == usesSystemd,
+            runc["options"]?["BinaryName"]?.string?.hasSuffix("crun") != true
+        {
+            runcHandler = "runc"
+        }
+        sandboxImage = json["sandboxImage"]?.string.flatMap { $0.isEmpty ? nil : $0 }
         let directories: [JSON] =
             (json[path: ["cni", "binDirs"]]?.array ?? []) + [
                 json[path: ["cni", "binDir"]] ?? .null

@@ -32,6 +32,11 @@ struct ContainerBuilder {
         result.annotations[PodLabels.cgroup] = cgroupPath
         result.cgroup = cgroup
         result.cgroupParent = cgroup?.path ?? ""
+        if machine.runtime.hasUnprivilegedNetworking, !pod.usesHostNetwork {
+            result.sysctls["net.ipv4.ip_unprivileged_port_start"] = "0"
+            // The kernel rejects groups that a user namespace does not map.
+            if users == nil { result.sysctls["net.ipv4.ping_group_range"] = "0 2147483647" }
+        }
         for entry in podSecurity["sysctls"]?.array ?? [] {
             guard let name = entry["name"]?.string else { continue }
             result.sysctls[Sysctls.dotted(name)] = entry["value"]?.string ?? ""
@@ -61,7 +66,9 @@ struct ContainerBuilder {
     /// The handler of the Pod's RuntimeClass. One that is not there is named to the runtime as it
     /// stands, which refuses what it does not know.
     var runtimeHandler: String {
-        guard let name = pod.spec["runtimeClassName"]?.string, !name.isEmpty else { return "" }
+        guard let name = pod.spec["runtimeClassName"]?.string, !name.isEmpty else {
+            return machine.runtime.defaultHandler
+        }
         return sources.document(.runtimeClasses, "", name)?["handler"]?.string ?? name
     }
 

@@ -21,6 +21,11 @@ package struct RuntimeFeatures: Sendable, Equatable {
     package var handlers: [Handler] = []
     /// Whether it heeds `supplementalGroupsPolicy`.
     package var hasGroupsPolicy: Bool?
+    /// For Pods without a RuntimeClass; empty leaves the choice to the runtime.
+    package var defaultHandler: String = ""
+    /// Whether Pods bind low ports and ping without capabilities, as by default in containerd 2.
+    /// The kubelet asks for it, because an upgrade does not restart containerd.
+    package var hasUnprivilegedNetworking: Bool = false
 
     package init() {}
 

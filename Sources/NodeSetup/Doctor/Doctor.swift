@@ -29,7 +29,7 @@ package struct Doctor: Sendable {
             ("programs", programs), ("service", service), ("cgroups", CgroupControllers.problems),
             ("kernel", kernel),
             ("containerd", configuration.hasOwnContainerd ? ownRuntime : await systemRuntime()),
-            ("network", network), ("nftables", nftables),
+            ("apparmor", await appArmor()), ("network", network), ("nftables", nftables),
             ("firewall", firewall(hasPeers: server != nil || members?.isEmpty == false)),
             ("ports", members == nil ? ports : []), ("clock", clock + peers.clock),
             ("peers", peers.reach),
@@ -126,6 +126,15 @@ package struct Doctor: Sendable {
             problems.append(HostProblem(error.description, fix: "editor \(Registries.path)"))
         }
         return problems
+    }
+
+    private func appArmor() async -> [HostProblem] {
+        let settings: RuntimeSettings? = try? await RuntimeClient.connected(to: configuration) {
+            await $0.readSettings()
+        }
+        guard let settings else { return [] }
+        return CrunAppArmor().problems(
+            of: settings, podLogDirectory: configuration.kubelet.logDirectory)
     }
 
     private func systemRuntime() async -> [HostProblem] {

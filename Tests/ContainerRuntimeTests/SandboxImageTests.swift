@@ -1,0 +1,14 @@
+import ContainerRuntime
+import Testing
+
+@Suite struct SandboxImageTests {
+    @Test(
+        arguments: [
+            ("", "pause:1"), (#"failed to start sandbox "0a1b": "#, "pause:1"),
+            ("invalid value of a Pod's sysctl: ", nil),
+        ] as [(String, String?)])
+    func `only containerd's own words name the image`(start: String, name: String?) {
+        let message = start + #"failed to get sandbox image "pause:1": failed to pull image"#
+        #expect(SandboxImage.name(inFailure: message) == name)
+    }
+}
