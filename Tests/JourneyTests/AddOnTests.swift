@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// Manifests in the add-on directory of a node.
-    @Suite(.serialized) struct AddOns {
+    @Suite(.serialized, .running(.shared)) struct AddOns {
         let cluster = Cluster.shared
         private let directory = "/var/lib/podmesh/addons"
 

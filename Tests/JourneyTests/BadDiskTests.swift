@@ -4,7 +4,7 @@ import Testing
 extension JourneyTests {
     /// Damage to what a machine wrote down, and a disk with no room: the machine says so and takes
     /// no part, the other two go on, and it comes back when the cause is gone.
-    @Suite(.serialized) struct BadDisks {
+    @Suite(.serialized, .running(.shared)) struct BadDisks {
         let cluster = Cluster.shared
         let victim = "machine-3"
 

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// Mistakes and damage below the API: configurations, tokens, folders, datagrams.
-    @Suite(.serialized) struct BadMachines {
+    @Suite(.serialized, .running(.shared)) struct BadMachines {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

@@ -7,7 +7,7 @@ import Testing
 
 extension JourneyTests {
     /// Mistakes that reach the API: each is answered in the words that Kubernetes' users know.
-    @Suite(.serialized) struct BadRequests {
+    @Suite(.serialized, .running(.shared)) struct BadRequests {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

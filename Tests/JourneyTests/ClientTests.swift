@@ -4,18 +4,25 @@ import Testing
 extension JourneyTests {
     /// Clients that we did not write, each run by a program in `Clients/` against the cluster.
     /// `docker-compose-free-scripts/setup --all` installs them from PyPI.
-    @Suite(.serialized) struct Clients {
+    @Suite(.serialized, .running(.shared)) struct Clients {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }
 
         @Test(arguments: [
             "official", "light", "asynchronous", "wire", "conformance", "seeds", "containers",
-            "resizes", "lifecycles", "definitions", "admission", "aggregation", "floods",
+            "resizes", "lifecycles", "definitions", "admission", "aggregation",
         ])
         func `a client finds what Kubernetes has`(_ program: String) async throws {
             try await cluster.passChecks(of: program)
         }
+    }
+
+    /// More clients, apart so that they run beside the others.
+    @Suite(.serialized, .running(.shared)) struct KubectlAndInformers {
+        let cluster = Cluster.shared
+
+        init() async throws { try await cluster.settle() }
 
         @Test(arguments: ["installed", "newest"])
         func `kubectl's subcommands do what they do on Kubernetes`(

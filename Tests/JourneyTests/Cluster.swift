@@ -10,25 +10,30 @@ struct Cluster: Sendable {
     let names: [String]
     /// Whether its machines run containerd 2 in place of the computer's own.
     let hasNewerRuntime: Bool
-    /// Whether its machines start without a configuration and a cluster.
-    let isBare: Bool
+    /// For the script `up`.
+    let option: String
 
     var state: String { "\(folder)/state" }
     var configurations: String { "\(folder)/configs" }
 
-    static let shared = Cluster(of: 3, in: "journey", networks: ["172.30.90"])
+    /// Three nodes for the tests of the current suite.
+    @TaskLocal static var shared: Cluster = .inLane(0)
+    /// Three nodes from the package, with a registry.
+    static let installed = Cluster(
+        of: 3, in: "installed", networks: ["172.30.90"], option: "--installed")
+    /// The same, to lose their quorum.
+    static let recovered = Cluster(
+        of: 3, in: "recovered", networks: ["172.30.95"], option: "--installed")
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.
     static let newer = Cluster(of: 1, in: "newer", networks: ["172.30.93"], hasNewerRuntime: true)
     /// Three machines, of which one ends up at another address.
     static let moving = Cluster(of: 3, in: "moving", networks: ["172.30.94"])
-    /// Three nodes that are cut off, frozen, restarted and overloaded.
-    static let troubled = Cluster(of: 3, in: "troubled", networks: ["172.30.95"])
     /// A voter and a learner.
     static let pair = Cluster(of: 2, in: "pair", networks: ["172.30.96"])
     /// Three machines on which the package is installed.
-    static let bare = Cluster(of: 3, in: "bare", networks: ["172.30.97"], isBare: true)
+    static let bare = Cluster(of: 3, in: "bare", networks: ["172.30.97"], option: "--bare")
     /// Three nodes behind LoadBalancer addresses.
     static let balanced = Cluster(of: 3, in: "balanced", networks: ["172.30.100"])
     /// Three nodes that switch to WireGuard.
@@ -36,11 +41,15 @@ struct Cluster: Sendable {
     /// Three nodes with the CSI test driver.
     static let storage = Cluster(of: 3, in: "storage", networks: ["172.30.98"])
 
+    static func inLane(_ lane: Int) -> Cluster {
+        Cluster(of: 3, in: "lane-\(lane)", networks: ["172.30.\(200 + lane)"])
+    }
+
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false,
-        isBare: Bool = false
+        option: String = ""
     ) {
-        self.isBare = isBare
+        self.option = option
         self.hasNewerRuntime = hasNewerRuntime
         root = Self.checkout
         self.folder = "\(root)/.build/\(folder)"
@@ -87,9 +96,10 @@ struct Cluster: Sendable {
 
     /// Removes what an earlier run may have left, and starts the machines.
     func up() async throws {
+        if !option.isEmpty { try await Self.packaging.value }
         try copyConfigurations()
         _ = try await script("down")
-        let result = try await script("up", "\(names.count)", isBare ? "--bare" : "")
+        let result = try await script("up", "\(names.count)", option)
         guard result.succeeded else { throw Failed("\(result)") }
     }
 

@@ -4,7 +4,7 @@ import Testing
 extension JourneyTests {
     /// Cluster DNS beside other users of port 53, and through restarts. The tests' own computer is
     /// the client on the LAN.
-    @Suite(.serialized) struct DNS {
+    @Suite(.serialized, .running(.shared)) struct DNS {
         let cluster = Cluster.shared
         let node = "machine-2"
         var address: String { cluster.address(of: node) }

@@ -2,7 +2,7 @@ import Testing
 
 extension JourneyTests {
     /// `podmesh dashboard` in headless Chromium, driven by the programs in `Clients/dashboard`.
-    @Suite(.serialized) struct Dashboard {
+    @Suite(.serialized, .running(.shared)) struct Dashboard {
         let cluster: Cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }
@@ -11,11 +11,7 @@ extension JourneyTests {
             try await passChecks(of: "failover", ["VICTIM": try await cluster.leader()])
         }
 
-        @Test func `the page stays responsive with 100 nodes and 5,000 Pods`() async throws {
-            try await passChecks(of: "scale")
-        }
-
-        private func passChecks(of program: String, _ variables: [String: String] = [:])
+        func passChecks(of program: String, _ variables: [String: String] = [:])
             async throws
         {
             let clients: String = "\(cluster.root)/Tests/JourneyTests/Clients"

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// The death and return of machines and daemons.
-    @Suite(.serialized) struct Failures {
+    @Suite(.serialized, .running(.shared)) struct Failures {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

@@ -5,7 +5,7 @@ import Testing
 extension JourneyTests {
     /// A StatefulSet of three on three machines. Its Pod on a machine that is lost runs elsewhere
     /// under its name, and never twice, as the Pods themselves tell.
-    @Suite(.serialized) struct Fencing {
+    @Suite(.serialized, .running(.shared)) struct Fencing {
         let cluster = Cluster.shared
 
         init() async throws {

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// Certificates, the authority, and machines that are removed.
-    @Suite(.serialized)
+    @Suite(.serialized, .running(.shared))
     struct Identities {
         let cluster = Cluster.shared
 

@@ -2,26 +2,30 @@ import Testing
 
 /// What a user does, on a cluster of three machines, with the real kubectl and dig.
 ///
-/// All tests share the machines and run one after the other. Each makes what it needs, so that
-/// any one can run alone.
+/// Suites run side by side, each on machines of its own. A suite's tests run one after the other.
+/// Each makes what it needs, so that any one can run alone.
 @Suite(
-    .serialized, .running(.shared),
+    InLanes(),
     .enabled(
         if: Cluster.canRun, "needs root, and docker-compose-free-scripts/setup to have run before"))
 struct JourneyTests {}
 
 extension Trait where Self == RunningCluster {
     /// The machines run before the first test, and nothing of them is left after the last.
-    static func running(_ cluster: Cluster) -> Self { Self(cluster: cluster) }
+    static func running(_ cluster: @autoclosure @escaping @Sendable () -> Cluster) -> Self {
+        Self(choose: cluster)
+    }
 }
 
 struct RunningCluster: SuiteTrait, TestScoping {
-    let cluster: Cluster
+    /// Called once the suite has its lane.
+    let choose: @Sendable () -> Cluster
 
     func provideScope(
         for test: Test, testCase: Test.Case?,
         performing body: @Sendable () async throws -> Void
     ) async throws {
+        let cluster = choose()
         do {
             try await cluster.up()
         } catch {

@@ -2,7 +2,7 @@ import Testing
 
 extension JourneyTests {
     /// Objects too large for a gossip datagram, and their deletion together with their Namespace.
-    @Suite(.serialized) struct LargeServices {
+    @Suite(.serialized, .running(.shared)) struct LargeServices {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

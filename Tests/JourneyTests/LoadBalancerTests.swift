@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// The host is the client outside the cluster.
-    @Suite(.serialized, .running(.balanced)) struct LoadBalancers {
+    @Suite(.serialized, .running(.balanced), .needsTraefik) struct LoadBalancers {
         let cluster = Cluster.balanced
 
         private func service(_ name: String, port: Int, _ fields: String = "") -> String {

@@ -2,7 +2,7 @@ import Testing
 
 extension JourneyTests {
     /// What operators see of the mesh, and what strangers can do to it.
-    @Suite(.serialized) struct Mesh {
+    @Suite(.serialized, .running(.shared)) struct Mesh {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

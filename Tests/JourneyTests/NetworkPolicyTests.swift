@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// Who may talk to whom, between Pods of the same and of different machines.
-    @Suite(.serialized) struct NetworkPolicies {
+    @Suite(.serialized, .running(.shared)) struct NetworkPolicies {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

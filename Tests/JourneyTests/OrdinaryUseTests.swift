@@ -2,7 +2,7 @@ import Testing
 
 extension JourneyTests {
     /// Looking, starting, asking, deleting, while nothing fails.
-    @Suite(.serialized) struct OrdinaryUse {
+    @Suite(.serialized, .running(.shared)) struct OrdinaryUse {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }

@@ -3,8 +3,8 @@ import Testing
 
 extension JourneyTests {
     /// A node that is cut off, frozen, restarted or overloaded keeps its work.
-    @Suite(.serialized, .running(.troubled)) struct Outages {
-        let cluster = Cluster.troubled
+    @Suite(.serialized, .running(.shared)) struct Outages {
+        let cluster = Cluster.shared
 
         /// Each test has a new cluster: false verdicts make the next ones slower for minutes.
         init() async throws { try await cluster.up() }
@@ -23,7 +23,7 @@ extension JourneyTests {
 
         /// Six replicas and a database on all nodes; on the third a bare Pod, a Job that may not
         /// fail and a Deployment that can run nowhere else. Returns their containers.
-        private func deploy() async throws -> [String] {
+        func deploy() async throws -> [String] {
             let job = Cluster.idleTemplate(app: "once", "restartPolicy: Never, \(Self.onThird)")
             let (web, pinned) = (
                 Cluster.idleTemplate(app: "web"), Cluster.idleTemplate(app: "pinned", Self.onThird)
@@ -49,7 +49,7 @@ extension JourneyTests {
         }
 
         /// A StatefulSet without volumes, with a Pod on each node. Returns their containers.
-        private func deployMovable() async throws -> [String] {
+        func deployMovable() async throws -> [String] {
             let template = Cluster.idleTemplate(app: "movable").replacing("outage", with: "fence")
             try await cluster.apply(
                 Self.workload("StatefulSet", "movable", "replicas: 3, template: \(template)"))
@@ -57,7 +57,7 @@ extension JourneyTests {
         }
 
         /// Gives a kubelet the time to report what it has lost.
-        private func running() async throws -> [String] {
+        func running() async throws -> [String] {
             try await cluster.waitUntilAllReady()
             try await Task.sleep(for: .seconds(2))
             return try await cluster.runningContainers("test=outage", count: 12)
@@ -106,22 +106,6 @@ extension JourneyTests {
             }
         }
 
-        @Test func `daemon restarts under CPU load restart no container`() async throws {
-            let before = try await deploy()
-            let movable = try await deployMovable()
-            try await cluster.kubectl(
-                "create", "deployment", "load", "--image", "busybox", "--replicas", "6", "--",
-                "sh", "-c", "trap exit TERM; while :; do :; done")
-            _ = try await cluster.runningContainers("app=load", count: 6)
-            for round in 0..<20 {
-                try await cluster.restartDaemonInOrder(
-                    of: cluster.names[round % 3], after: round == 10 ? .seconds(20) : .zero)
-            }
-            try await cluster.kubectl("delete", "deployment", "load")
-            #expect(try await running() == before)
-            #expect(try await cluster.runningContainers("app=movable", count: 3) == movable)
-        }
-
         @Test func `the virtual address stays through a change of leader`() async throws {
             var holder = try await cluster.leader()
             // Without a quorum the leader steps down, and then any node may be elected.
@@ -164,32 +148,6 @@ extension JourneyTests {
             #expect(ContinuousClock.now - start > .seconds(29))
             let left = try await cluster.pods("test=outage").filter { $0.node == "machine-3" }
             #expect(left.count == 4 && left.allSatisfy { $0.metadata.deletionTimestamp == nil })
-        }
-
-        @Test func `a burst of 1,000 replicas harms nothing`() async throws {
-            let verdicts = try cluster.verdictCount()
-            try await cluster.kubectl(
-                "create", "deployment", "many", "--image", "busybox", "--replicas", "1000", "--",
-                "sleep", "900")
-            var (requests, failures) = (0, [String]())
-            let time = try await eventually(within: .seconds(400), "all nodes are full") {
-                let response = try await cluster.kubectl(
-                    "get", "deployment", "many", "--request-timeout", "5s", "--output",
-                    "jsonpath={.status.readyReplicas}")
-                requests += 1
-                if !response.succeeded { failures.append(response.errors) }
-                try await Task.sleep(for: .milliseconds(500))
-                return response.trimmed == "330"
-            }
-            print("journey: 330 of 1,000 replicas ran after \(time.text), \(requests) requests")
-            #expect(failures == [])
-            let history = try cluster.names.flatMap { name in
-                try cluster.log(of: name).split(separator: "\n").suffix(40).map { "\(name) \($0)" }
-            }
-            #expect(try cluster.verdictCount() == verdicts, "\(history.joined(separator: "\n"))")
-            let restarts = try await cluster.kubectl(
-                "get", "pods", "--output", "jsonpath={..restartCount}")
-            #expect(restarts.trimmed.split(separator: " ") == Array(repeating: "0", count: 330))
         }
     }
 

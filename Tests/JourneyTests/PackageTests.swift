@@ -20,38 +20,25 @@ extension JourneyTests {
             }
             try await shell("machine-1", "cp /etc/podmesh/kubeconfig /run/podmesh/state")
             try await cluster.waitUntilAllReady()
-            try await host(
+            try await cluster.onHost(
                 "kubectl apply --filename \(Self.unpacked)/usr/share/doc/podmesh/examples")
         }
 
         @discardableResult
         private func shell(_ machine: String, _ script: String) async throws -> CommandResult {
-            let result = try await cluster.inside(
-                machine, "sh", "-ec", "PATH=\(Self.unpacked)/usr/bin:$PATH; \(script)")
-            guard result.succeeded else { throw Failed("\(result)") }
-            return result
-        }
-
-        private func host(_ script: String, _ variables: [String: String] = [:]) async throws {
-            let environment = cluster.environment.merging(variables) { $1 }
-            let result = try await Command(
-                arguments: ["sh", "-ec", "cd '\(cluster.root)'; \(script)"],
-                environment: environment
-            ).run()
-            guard result.succeeded else { throw Failed("\(result)") }
+            try await cluster.shell(machine, "PATH=\(Self.unpacked)/usr/bin:$PATH; \(script)")
         }
 
         private func prepareMachines() async throws {
-            try await host(
+            try await cluster.onHost(
                 """
-                docker-compose-free-scripts/package
                 (cd .build/packages && sha256sum --check SHA256SUMS)
                 dpkg-deb --extract .build/packages/*.deb \(Self.unpacked)
                 tar --extract --gzip --file .build/packages/*.tar.gz --directory \(Self.unpacked)
                 cmp \(podmesh) \(Self.unpacked)/podmesh-*/bin/podmesh
                 docker-compose-free-scripts/kill machine-3
-                docker-compose-free-scripts/start machine-3
-                """, ["PODMESH_RUNTIME": "\(cluster.root)/.build/newer-runtime"])
+                PODMESH_RUNTIME=$PWD/.build/newer-runtime start machine-3
+                """)
             for machine in cluster.names {
                 try await shell(
                     machine,

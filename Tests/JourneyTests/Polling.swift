@@ -20,7 +20,8 @@ func eventually(
         guard clock.now - start < limit else {
             throw Failed("not within \(limit): \(what); last answer: \(last)")
         }
-        try await Task.sleep(for: .milliseconds(50))
+        // Each kubectl costs CPU time that other suites need.
+        try await Task.sleep(for: min(.seconds(1), .milliseconds(100) + (clock.now - start) / 8))
     }
 }
 

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// Images of a registry on the machine that asks for a token (`Clients/registry.py`).
-    @Suite(.serialized) struct Registries {
+    @Suite(.serialized, .running(.shared)) struct Registries {
         let cluster = Cluster.shared
         let machine = "machine-3"
 

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// A cluster that lost two of its three machines for good comes back from a backup.
-    @Suite(.serialized)
+    @Suite(.serialized, .running(.shared))
     struct Restores {
         let cluster = Cluster.shared
         private let backup = "/etc/podmesh/backup.snapshot"

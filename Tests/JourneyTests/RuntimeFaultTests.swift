@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// What goes wrong below a Pod while the machine itself lives on.
-    @Suite(.serialized) struct RuntimeFaults {
+    @Suite(.serialized, .running(.shared)) struct RuntimeFaults {
         let cluster = Cluster.shared
         /// Where all Pods of these tests run.
         let machine = "machine-2"

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     /// What lies on disks, who is let in, and what is written down of it.
-    @Suite(.serialized)
+    @Suite(.serialized, .running(.shared))
     struct Security {
         let cluster = Cluster.shared
 

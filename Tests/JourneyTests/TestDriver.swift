@@ -20,7 +20,7 @@ struct TestDriver: Sendable {
     /// Expects no protocol violation, and no loop device afterwards.
     static func withCluster(_ body: @Sendable (TestDriver) async throws -> Void) async throws {
         let test = try #require(Test.current)
-        try await RunningCluster(cluster: cluster).provideScope(for: test, testCase: nil) {
+        try await RunningCluster.running(cluster).provideScope(for: test, testCase: nil) {
             let driver = TestDriver(controller: try start("controller", [store]))
             do {
                 try await eventually("the controller is ready") {

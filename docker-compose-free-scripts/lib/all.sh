@@ -5,3 +5,7 @@
 . "$scripts/lib/cgroups.sh"
 . "$scripts/lib/machine.sh"
 . "$scripts/lib/cluster.sh"
+. "$scripts/lib/runtime.sh"
+. "$scripts/lib/registry.sh"
+. "$scripts/lib/traefik.sh"
+. "$scripts/lib/installed.sh"

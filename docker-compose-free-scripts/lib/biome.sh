@@ -4,8 +4,6 @@
 biome_version=2.4.10
 biome=$root/.build/biome/$biome_version/bin/biome
 
-can_make_biome() { [ "$(dpkg --print-architecture)" = amd64 ]; }
-
 # make_biome: installs conda-forge's build as $biome, unless that is there.
 make_biome() {
     [ ! -x "$biome" ] || return 0

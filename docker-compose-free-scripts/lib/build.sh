@@ -2,11 +2,17 @@
 # Builds podmesh and its tests. Sourced after common.sh.
 
 # swift_release SUBCOMMAND ARGUMENT…: every script passes the same options, because SwiftPM
-# rebuilds everything when one differs.
+# rebuilds everything when one differs. PODMESH_BUILD names a directory for SwiftPM outside the
+# checkout; it serves one checkout at a time.
 swift_release() {
     subcommand=$1
     shift
     [ "$subcommand" != test ] || set -- --disable-testable-imports "$@"
+    if [ -n "${PODMESH_BUILD:-}" ]; then
+        set -- --scratch-path "$PODMESH_BUILD" "$@"
+        mkdir -p "$root/.build"
+        ln -sfn "$PODMESH_BUILD/release" "$root/.build/release"
+    fi
     (cd "$root" && swift "$subcommand" --configuration release -debug-info-format none "$@")
 }
 

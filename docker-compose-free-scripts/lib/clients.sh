@@ -6,10 +6,7 @@ make_clients() {
     clients=$root/.build/clients
     cmp --silent "$wanted" "$clients/requirements.txt" && return 0
     say "installing kubectl and the Python clients"
-    if ! python3 -m venv --clear "$clients" >/dev/null 2>&1; then
-        apt-get install --yes --no-install-recommends --quiet=2 python3-venv >/dev/null
-        python3 -m venv --clear "$clients"
-    fi
+    python3 -m venv --clear "$clients"
     "$clients/bin/pip" install --quiet --disable-pip-version-check --requirement "$wanted"
     cp "$wanted" "$clients/requirements.txt"
 }

@@ -37,10 +37,10 @@ remove_tree() {
     done
 }
 
+has_conda() { command -v micromamba >/dev/null && [ "$(dpkg --print-architecture)" = amd64 ]; }
+
 # conda_program NAME=VERSION=BUILD DIRECTORY: puts conda-forge's program NAME there.
 conda_program() {
-    command -v micromamba >/dev/null ||
-        fail "${1%%=*} comes from conda-forge: install micromamba, and run this again"
     prefix=$root/.build/conda
     remove_tree "$prefix"
     micromamba create --yes --quiet --no-deps --override-channels --channel conda-forge \

@@ -3,6 +3,7 @@
 # and oci.sh.
 
 # Debian's busybox with the libraries it loads: its static build crashes where it looks up names.
+# An argument adds so many megabytes of random bytes.
 make_busybox() {
     tree=$images/tree
     remove_tree "$tree"
@@ -20,6 +21,7 @@ make_busybox() {
         >"$tree/etc/passwd"
     printf 'root:x:0:\nstaff:x:50:nobody\nnogroup:x:65534:\n' >"$tree/etc/group"
     printf 'passwd: files\ngroup: files\nhosts: files dns\n' >"$tree/etc/nsswitch.conf"
+    [ $# = 0 ] || head --bytes "$1MB" /dev/urandom >"$tree/ballast"
     pack_image docker.io/library/busybox:latest "$tree" '"Env": ["PATH=/bin"], "Cmd": ["sh"]'
     remove_tree "$tree"
 }

@@ -30,7 +30,7 @@ power_on() {
     folder=$state/machines/$1
     rm -f "$folder/pid" "$folder/plugged"
     cp "$scripts/lib/containerd.toml" "$folder/disk/etc/containerd/config.toml"
-    cp "$configs/$1.yaml" "$folder/disk/etc/podmesh/config.yaml"
+    is_installed "$1" || cp "$configs/$1.yaml" "$folder/disk/etc/podmesh/config.yaml"
     remove_cgroup "$1"
     make_cgroup "$1"
     # unshare waits outside of the machine and reaps its first process, so that no zombie keeps

@@ -6,13 +6,11 @@
 traefik_version=3.7.1
 traefik_package=traefik=$traefik_version=h1266ff2_0
 
-can_make_traefik() { [ "$(dpkg --print-architecture)" = amd64 ]; }
-
 # make_traefik: packs conda-forge's build as $images/traefik.tar, unless that is there.
 make_traefik() {
     [ ! -e "$images/traefik.tar" ] || ! grep --quiet --no-messages "$traefik_package" \
         "$images/traefik.source" || return 0
-    can_make_traefik || fail "the Traefik image can be made only on amd64"
+    has_conda || fail "Traefik comes from conda-forge, which needs micromamba and amd64"
     say "fetching Traefik $traefik_version (85 MiB)"
     tree=$images/tree
     remove_tree "$tree"

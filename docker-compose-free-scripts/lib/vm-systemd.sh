@@ -34,7 +34,7 @@ END
     await "statistics follow the systemd driver" has_usage
 
     before=$(containers)
-    install_package 3
+    install_package "$deb" 3
     await "vm-3 is Ready after a reinstall" is_ready 3
     expect "no container restarted" test "$before" = "$(containers)"
     expect "the guard has its own name, and is not left over" on 3 \

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2016 # Variables are set by test-vms, or on the VMs.
-# The part of test-vms that upgrades from a manual installation of version 0.13.0.
+# The part of test-vms that upgrades from a manual installation of 0.13.0, or from a package.
 
 # install_old BINARY N
 install_old() {
@@ -38,7 +38,7 @@ test_upgrade() {
     for number in 1 2 3; do
         on $number 'systemctl disable podmesh &&
             rm /etc/systemd/system/podmesh.service /usr/local/bin/podmesh'
-        install_package $number
+        install_package "$deb" $number
         on $number podmesh up >/dev/null
         expect "vm-$number runs the package" on $number \
             "readlink /proc/\$(pgrep --exact --oldest podmesh)/exe | grep ^/usr/bin/podmesh"
@@ -49,4 +49,18 @@ test_upgrade() {
         await "vm-$number is reset" on $number podmesh reset --yes
         on $number rm /etc/podmesh/config.yaml
     done
+}
+
+# Upgrades the running cluster, and recreates the Pods that `podmesh doctor` names.
+test_package_upgrade() {
+    before=$(containers)
+    for number in 1 2 3; do
+        install_package "$deb" $number
+        await "vm-$number is Ready after the upgrade" on $number podmesh doctor
+        await "the examples run" is_serving
+    done
+    expect "the upgrade restarted no container" test "$before" = "$(containers)"
+    sql CHECKPOINT || say "the old version's PostgreSQL Pod cannot make a checkpoint"
+    on 2 podmesh doctor | sed -n 's/.*fix: recreate it: //p' | sh -ex
+    await "PostgreSQL runs" sql 'SELECT 1'
 }

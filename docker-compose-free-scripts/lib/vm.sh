@@ -2,31 +2,6 @@
 # Virtual machines with systemd and cgroup v2, on a bridge without a way out. Sourced after
 # common.sh, with $work set. VM N has the address 172.30.78.1N.
 
-# make_vm_image SUITE: Debian with sshd. The package's dependencies are downloaded, not installed.
-make_vm_image() {
-    [ -e "$work/$1/disk" ] && return 0
-    say "making an image of Debian $1"
-    tree=$work/$1/tree
-    remove_tree "${work:?}/$1"
-    mkdir -p "$work/$1"
-    # shellcheck disable=SC2016 # mmdebstrap passes the tree as $1.
-    mmdebstrap --quiet --variant apt --skip cleanup/apt \
-        --include systemd-sysv,dbus,udev,openssh-server,iproute2,ufw,linux-image-cloud-amd64 \
-        --customize-hook "copy-in $deb /root" \
-        --customize-hook 'chroot "$1" sh -c "apt-get clean && apt-get install --yes --quiet=2 \
-            --download-only --install-recommends /root/*.deb && rm /root/*.deb"' \
-        "$1" "$tree"
-    install -D "$work/key.pub" "$tree/root/.ssh/authorized_keys"
-    echo '/dev/vda / ext4 defaults 0 1' >"$tree/etc/fstab"
-    rm -f "$tree/etc/hostname" "$tree/etc/resolv.conf" "$tree/etc/apt/apt.conf.d/00mmdebstrap"
-    # qemu boots this copy, and to make another would take minutes.
-    echo update_initramfs=no >"$tree/etc/initramfs-tools/update-initramfs.conf"
-    cp --dereference "$tree/vmlinuz" "$tree/initrd.img" "$work/$1"
-    mkfs.ext4 -q -d "$tree" "$work/$1/disk.new" 6G
-    mv "$work/$1/disk.new" "$work/$1/disk"
-    remove_tree "$tree"
-}
-
 # make_vm N SUITE
 make_vm() {
     mkdir -p "$work/vm-$1"
@@ -49,11 +24,12 @@ power_on_vm() {
 
 cut_vm_power() { kill -KILL "$(cat "$work/vm-$1/pid")"; }
 
-# on N COMMAND…: as root on that VM.
+# on N COMMAND…: as root on that VM. Commands share a connection: a login takes seconds.
 on() {
     target=172.30.78.1$1
     shift
     ssh -q -i "$work/key" -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
+        -o ControlMaster=auto -o ControlPersist=1h -o "ControlPath=/run/podmesh-vms-$$-%h" \
         -o ConnectTimeout=20 -o ServerAliveInterval=30 "root@$target" "$@"
 }
 
@@ -68,24 +44,4 @@ each() {
         jobs="$jobs $!"
     done
     for job in $jobs; do wait "$job"; done
-}
-
-# await DESCRIPTION COMMAND…: until it succeeds, for ten minutes at most.
-await() {
-    what=$1
-    shift
-    end=$(($(date +%s) + 600))
-    until "$@" >"$work/last.log" 2>&1; do
-        [ "$(date +%s)" -lt $end ] || fail "timed out: $what: $(cat "$work/last.log")"
-        sleep 2
-    done
-    say "ok: $what"
-}
-
-# expect DESCRIPTION COMMAND…
-expect() {
-    what=$1
-    shift
-    "$@" || fail "not true: $what"
-    say "ok: $what"
 }

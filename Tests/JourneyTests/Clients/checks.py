@@ -17,6 +17,7 @@ def eventually(what, answer, within=60.0):
     Whatever a busy machine does late is in time; the limit is for what never happens."""
     end = time.monotonic() + within
     last = None
+    pause = 0.1
     while True:
         try:
             last = answer()
@@ -26,7 +27,9 @@ def eventually(what, answer, within=60.0):
             last = error
         if time.monotonic() > end:
             raise AssertionError(f"not within {within} s: {what}; last answer: {last!r}")
-        time.sleep(0.1)
+        time.sleep(pause)
+        # Each kubectl costs CPU time that other suites need.
+        pause = min(1.0, pause * 1.25)
 
 
 def expect(condition, seen=""):

@@ -1,0 +1,44 @@
+# shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
+# The assertions of test-vms and test-upgrade. Sourced after common.sh.
+
+# await DESCRIPTION COMMAND…: until it succeeds, for ten minutes at most.
+await() {
+    what=$1
+    shift
+    end=$(($(date +%s) + 600))
+    until last=$("$@" 2>&1); do
+        [ "$(date +%s)" -lt $end ] || fail "timed out: $what: $last"
+        sleep 3
+    done
+    say "ok: $what"
+}
+
+# expect DESCRIPTION COMMAND…
+expect() {
+    what=$1
+    shift
+    "$@" || fail "not true: $what"
+    say "ok: $what"
+}
+
+is_ready() { [ "$(kubectl get nodes --no-headers | awk '$2 == "Ready"' | wc --lines)" = "$1" ]; }
+is_serving() {
+    [ "$(kubectl get pods --selector app=web --output wide | grep " Running " |
+        grep --count --invert-match "${1:-no-node}")" -ge 6 ] &&
+        kubectl exec busybox2 -- timeout 20 wget -qO- web
+}
+containers() {
+    kubectl get pods --all-namespaces \
+        --output jsonpath='{.items[*].status.containerStatuses[*].containerID}'
+}
+resolves() { dig +short "@$1" busybox-2.default-subdomain | grep --quiet '^10\.244\.'; }
+
+# deploy_examples NODE: with the Pod busybox2, the client of is_serving, on that node.
+deploy_examples() {
+    kubectl cordon --selector "kubernetes.io/hostname!=$1"
+    kubectl apply --filename "$root/docs/examples/subdomain.yaml"
+    kubectl wait --for condition=PodScheduled pod/busybox2 --timeout 300s
+    kubectl uncordon --selector "kubernetes.io/hostname!=$1"
+    kubectl apply --filename "$root/docs/examples/web.yaml"
+    await "the examples run" is_serving
+}
