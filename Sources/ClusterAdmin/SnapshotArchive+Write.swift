@@ -12,9 +12,16 @@ extension SnapshotArchive {
         let store = change(self.store)
         var metadata = self.metadata
         metadata.index = store.appliedIndex
+        try Self.write(store, metadata, to: path, .plain, savedAt: reader.savedAt)
+    }
+
+    static func write(
+        _ store: StoreCore, _ metadata: RaftSnapshotMetadata, to path: String,
+        _ sealing: SealedFileWriter.Sealing, savedAt: Int64
+    ) throws(ShellError) {
         let writer = try SnapshotWriter(
-            creating: path, .plain, metadata: RaftRecord.snapshot(metadata).encoded(),
-            savedAt: reader.savedAt)
+            creating: path, sealing, metadata: RaftRecord.snapshot(metadata).encoded(),
+            savedAt: savedAt)
         do {
             try store.encodeBlocks { try writer.append($0) }
         } catch let error as ShellError {

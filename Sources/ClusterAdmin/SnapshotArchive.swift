@@ -86,10 +86,17 @@ package struct SnapshotArchive: Sendable {
     package func restore(
         _ configuration: MachineConfiguration, oldFolder: String?, at now: WallTime
     ) throws(ShellError) {
+        try Self.restore(store, metadata, as: configuration, oldFolder: oldFolder, at: now)
+    }
+
+    static func restore(
+        _ store: StoreCore, _ metadata: RaftSnapshotMetadata,
+        as configuration: MachineConfiguration, oldFolder: String?, at now: WallTime
+    ) throws(ShellError) {
         let path = configuration.dataDirectory
         let identity = IdentityDirectory(dataDirectory: path)
         try Self.checkTarget(configuration)
-        guard let keyring else {
+        guard let keyring = IdentityBook(store.snapshot).keyring else {
             throw ShellError(
                 .corrupt, "restore a snapshot",
                 underlying: "the snapshot contains no keyring because it was saved before the"

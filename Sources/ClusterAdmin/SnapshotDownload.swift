@@ -3,11 +3,13 @@ import DaemonProcess
 import Disk
 import Glibc
 package import HostSystem
+import JSON
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 package import NodeConfiguration
 import OutboundHTTP
+import Store
 
 /// Saves the Store of the running cluster into a file: the daemon of this machine sends it block by
 /// block, and nothing takes the file's name before every byte of it was checked.
@@ -32,13 +34,18 @@ package struct SnapshotDownload: Sendable {
     ) async throws(ShellError) -> (isCurrent: Bool, summary: SnapshotArchive.Summary) {
         let side = "\(path).part"
         let isCurrent = await isCurrent()
-        let recipients = KeyEnvelope.Recipients(
-            machines: try await ClusterAdministration(configuration: configuration).vaultKeys(),
-            passphrase: passphrase)
+        let stored: StoredState? = isCurrent ? nil : try await stateAheadOfDaemon()
         let summary: SnapshotArchive.Summary
         do throws(ShellError) {
-            let file = try SealedFileWriter(creating: side, .recipients(recipients))
-            try await receive(into: file, progress)
+            if let stored {
+                try stored.writeBackup(to: side, passphrase: passphrase)
+            } else {
+                let administration = ClusterAdministration(configuration: configuration)
+                let recipients = KeyEnvelope.Recipients(
+                    machines: try await administration.vaultKeys(), passphrase: passphrase)
+                let file = try SealedFileWriter(creating: side, .recipients(recipients))
+                try await receive(into: file, progress)
+            }
             summary = try SnapshotArchive(
                 opening: side,
                 with: KeyEnvelope.Opener(
@@ -52,6 +59,17 @@ package struct SnapshotDownload: Sendable {
         let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
         try Folder.sync(folder, calls: DiskCalls())
         return (isCurrent, summary)
+    }
+
+    /// A daemon that started without a quorum has not applied its WAL. Nil where the daemon has
+    /// more than the disk, as after the disk has failed.
+    private func stateAheadOfDaemon() async throws(ShellError) -> StoredState? {
+        let status: [UInt8]? = try? await AdministrationClient(configuration: configuration)
+            .get(ClusterRoutes.statusPath)
+        guard let status, let served = (try? JSON(parsing: status))?["store"]?["revision"]?.integer
+        else { return try StoredState.read(configuration.dataDirectory) }
+        let stored: StoredState? = try? StoredState.read(configuration.dataDirectory)
+        return stored?.store.revision.number ?? 0 > served ? stored : nil
     }
 
     /// A read through the log's leader: when it is answered, this machine has applied everything

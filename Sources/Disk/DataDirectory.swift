@@ -1,3 +1,4 @@
+package import Base
 import Glibc
 package import HostSystem
 
@@ -8,7 +9,10 @@ package import HostSystem
 ///     lock         held by the running daemon
 ///     log/         see ``WriteAheadLog``
 ///     snapshot     see ``SnapshotFile``
+///     recovery/    the next state, while `podmesh recover` runs
 package final class DataDirectory {
+    package static let recoveryName: String = "recovery"
+
     package let path: String
     private let lock: File
 
@@ -40,6 +44,20 @@ package final class DataDirectory {
         return DataDirectory(path: path, lock: lock)
     }
 
+    /// Polls often enough to come before a daemon that its supervisor starts again.
+    package static func lock(_ path: String, waiting limit: Span) throws(ShellError) -> File {
+        let deadline: Instant = .now + limit
+        while Instant.now < deadline {
+            do {
+                return try lock(path)
+            } catch {
+                guard error.code == .wrongOwner else { throw error }
+                usleep(1_000)
+            }
+        }
+        return try lock(path)
+    }
+
     private static func lock(_ path: String) throws(ShellError) -> File {
         let lock = try File(opening: "\(path)/lock", O_RDWR | O_CREAT)
         guard flock(lock.descriptor, LOCK_EX | LOCK_NB) == 0 else {
@@ -60,18 +78,23 @@ package final class DataDirectory {
         guard access(path, F_OK) == 0 else { throw .system("open \(path)") }
         let lock = try lock(path)
         defer { withExtendedLifetime(lock) {} }
-        var number = 1
-        while access(aside(path, number), F_OK) == 0 { number += 1 }
-        let old = aside(path, number)
+        let old = unusedAside(path)
         try Folder.make(old)
         // The identity first: without it no daemon starts on what is left after an interruption.
-        for name in ["identity", "cluster-id", "log", "snapshot", "peers.json"]
+        for name in ["identity", "cluster-id", "log", "snapshot", "peers.json", recoveryName]
         where access("\(path)/\(name)", F_OK) == 0 {
             guard rename("\(path)/\(name)", "\(old)/\(name)") == 0 else {
                 throw .system("move \(path)/\(name) to \(old)")
             }
         }
         return old
+    }
+
+    /// Where the next old state goes.
+    package static func unusedAside(_ path: String) -> String {
+        var number: Int = 1
+        while access(aside(path, number), F_OK) == 0 { number += 1 }
+        return aside(path, number)
     }
 
     private static func aside(_ path: String, _ number: Int) -> String {

@@ -62,6 +62,17 @@ extension WriteAheadLog {
         return (log, records)
     }
 
+    /// The records that `open` would return. It repairs and removes nothing.
+    static func peek(directory: String, keys: StorageKeys) throws(ShellError) -> [[UInt8]] {
+        let marker: LogMarker? = try LogMarker.read(in: directory)
+        let numbers: [UInt64] = try Folder.list(directory).compactMap {
+            LogSegment.number(ofName: $0)
+        }
+        let newest: UInt64 = marker?.number ?? 1
+        guard numbers.last ?? 0 >= newest else { throw missing(newest, in: directory) }
+        return try readRecords(in: directory, numbers: numbers, keys: keys, marker: marker).1
+    }
+
     typealias Piece = (segment: LogSegment, bytes: [UInt8])
 
     /// The segments that count, and where the last good frame of the newest begins and ends.

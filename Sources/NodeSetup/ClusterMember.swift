@@ -32,18 +32,32 @@ struct ClusterMember: Sendable {
 
     /// Whether a peer rejects this node's certificate. It needs no running daemon.
     static func isRemoved(_ configuration: MachineConfiguration) async -> Bool {
+        await responseCodes(ofPeersOf: configuration, to: "/api").contains(401)
+    }
+
+    /// What the peers that are reachable respond to a GET with this node's certificate.
+    static func responseCodes(
+        ofPeersOf configuration: MachineConfiguration, and addresses: [String] = [],
+        to path: String
+    ) async -> Set<Int> {
         let directory: String = configuration.dataDirectory
         guard let identity = try? IdentityDirectory(dataDirectory: directory).read(),
             let trust = try? MachineTrust(identity)
-        else { return false }
-        for peer in PeersFile(dataDirectory: directory).read() + identity.seeds
-        where peer.name != identity.machine {
-            let client: HTTPClient = HTTPClient(
-                target: .tls(
-                    host: peer.address, port: configuration.api.port, context: trust.peerClient))
-            let response: HTTPClient.Response? = try? await client.request(.GET, "/api")
-            if response?.code == 401 { return true }
+        else { return [] }
+        let peers: [IdentityDirectory.Seed] =
+            PeersFile(dataDirectory: directory).read() + identity.seeds
+        return await withTaskGroup(of: Int?.self) { group in
+            for address in Set(
+                peers.filter { $0.name != identity.machine }.map(\.address) + addresses)
+            {
+                let client: HTTPClient = HTTPClient(
+                    target: .tls(
+                        host: address, port: configuration.api.port, context: trust.peerClient))
+                group.addTask { try? await client.request(.GET, path).code }
+            }
+            var codes: Set<Int> = []
+            for await case let code? in group { codes.insert(code) }
+            return codes
         }
-        return false
     }
 }

@@ -34,6 +34,20 @@ struct NodeServices: Sendable {
         try end(matching: "^(podmesh|\(GuardProcess.name)) guard ")
     }
 
+    /// The fencing guard keeps running. `body` must wait for the lock of the data directory.
+    func whileDaemonIsStopped(_ body: () throws -> Void) throws {
+        if isUnit(Self.daemon) {
+            try SystemCommand.run("systemctl", ["stop", Self.daemon.unit], limit: .minutes(2))
+        }
+        _ = try? SystemCommand.run("pkill", Self.selection(Self.daemon.pattern))
+        let result: Result<Void, any Error> = Result(catching: body)
+        // Another supervisor than systemd gets the time to start its own.
+        sleep(1)
+        let start: Result<Void, any Error> = Result { try startDaemon() }
+        try result.get()
+        try start.get()
+    }
+
     func stopRuntime() throws(ShellError) {
         if configuration.hasOwnContainerd { try stop(Self.containerd) }
     }
@@ -56,8 +70,12 @@ struct NodeServices: Sendable {
         }
     }
 
+    private func isUnit(_ service: Service) -> Bool {
+        Systemd.isRunning && (try? SystemCommand.run("systemctl", ["cat", service.unit])) != nil
+    }
+
     private func stop(_ service: Service) throws(ShellError) {
-        if Systemd.isRunning, (try? SystemCommand.run("systemctl", ["cat", service.unit])) != nil {
+        if isUnit(service) {
             try SystemCommand.run(
                 "systemctl", ["disable", "--now", service.unit], limit: .minutes(2))
         }

@@ -32,6 +32,11 @@ package struct NodeUp: Sendable {
     package func run() async throws -> String {
         let configuration: MachineConfiguration = try await configure()
         try await enterCluster(configuration)
+        return try await start(configuration)
+    }
+
+    /// The steps for a machine that is in a cluster.
+    func start(_ configuration: MachineConfiguration) async throws -> String {
         let services: NodeServices = NodeServices(configuration: configuration)
         try services.startRuntime()
         try services.startDaemon()

@@ -137,8 +137,21 @@ package struct IdentityDirectory: Sendable {
 
     package var exists: Bool { FileManager.default.fileExists(atPath: file) }
 
+    /// Whether `podmesh recover` has moved the old identity aside, and not yet the new one in.
+    package var isBeingRecovered: Bool {
+        !exists && Self(dataDirectory: "\(dataDirectory)/\(DataDirectory.recoveryName)").exists
+    }
+
+    private func checkNoRecovery() throws(ShellError) {
+        guard isBeingRecovered else { return }
+        throw ShellError(
+            .identity, "open \(dataDirectory)",
+            underlying: "a recovery was interrupted; run \"podmesh recover\" to finish it")
+    }
+
     /// Refuses a data folder that belongs to a cluster, also one that was left half made.
     package func checkFree(to operation: String) throws(ShellError) {
+        try checkNoRecovery()
         guard !exists, try DataDirectory.clusterID(of: dataDirectory) == nil else {
             throw ShellError(
                 .wrongOwner, "\(operation) in \(dataDirectory)",
@@ -149,6 +162,7 @@ package struct IdentityDirectory: Sendable {
     }
 
     package func read() throws(ShellError) -> Contents {
+        try checkNoRecovery()
         // Somebody else than root cannot tell whether there is one.
         guard access(file, F_OK) == 0 || errno != ENOENT else {
             throw ShellError(

@@ -10,6 +10,13 @@ private func requireRoot() throws {
     guard geteuid() == 0 else { throw CleanExit.failure("run this command as root") }
 }
 
+private func confirm() throws {
+    remark("Continue? [y/N] ")
+    guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+        throw CleanExit.failure("nothing was changed; --yes skips the question")
+    }
+}
+
 struct UpCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "up", abstract: "Make this machine a node of a new or an existing cluster.",
@@ -105,13 +112,33 @@ struct ResetCommand: AsyncParsableCommand {
             let volumes: String = deleteVolumes ? ", and deletes all volume data on it" : ""
             remark(
                 "This removes \(configuration.name) from its cluster and kills its Pods\(volumes). "
-                    + "On the last node it deletes the cluster.\nContinue? [y/N] ")
-            guard ["y", "yes"].contains(readLine()?.lowercased()) else {
-                throw CleanExit.failure("nothing was changed; --yes skips the question")
-            }
+                    + "On the last node it deletes the cluster.\n")
+            try confirm()
         }
         try await NodeReset(configuration) { remark("\($0)\n") }
             .run(deletingVolumes: deleteVolumes, isForced: force)
+    }
+}
+
+struct RecoverCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "recover",
+        abstract: "Continue a cluster that has lost its quorum on this node alone.",
+        discussion: """
+            Keeps every write on this node's disk, and removes all other nodes. Works with or \
+            without a running daemon. If it is interrupted, run it again.
+            """)
+
+    @Flag(help: "Do not ask for confirmation.")
+    var yes: Bool = false
+
+    func run() async throws {
+        try requireRoot()
+        let configuration: MachineConfiguration = try .init(contentsOf: NodeUp.configurationPath)
+        let join: String = try await NodeRecovery(configuration) { remark("\($0)\n") }
+            .run { if !yes { try confirm() } }
+        remark("On each removed node that returns, run \"podmesh reset --force\", and then:\n\n")
+        print("    \(join)")
     }
 }
 

@@ -21,7 +21,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Save the running cluster's objects to a file.",
             discussion: """
-                Works on any node, while the cluster runs. The file is verified before it gets its \
+                Works on any node, also without a quorum. The file is verified before it gets its \
                 final name. It is encrypted for the cluster's nodes: if all their data \
                 directories are lost, only a passphrase can decrypt it.
                 """)
@@ -54,8 +54,8 @@ struct SnapshotCommand: AsyncParsableCommand {
             if !isCurrent {
                 remark(
                     """
-                    The cluster has no quorum now: the snapshot holds this node's local state, \
-                    which may lack the latest writes.
+                    The daemon is stopped or has no quorum: the snapshot holds this node's local \
+                    state, which may lack writes that reached only other nodes.
 
                     """)
             }

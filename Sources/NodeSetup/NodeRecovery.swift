@@ -1,0 +1,70 @@
+import Base
+import ClusterAdmin
+import HostSystem
+package import NodeConfiguration
+
+/// `podmesh recover`: continues a cluster that has lost its quorum on this node alone.
+package struct NodeRecovery: Sendable {
+    private let configuration: MachineConfiguration
+    private let say: @Sendable (String) -> Void
+
+    package init(_ configuration: MachineConfiguration, say: @escaping @Sendable (String) -> Void) {
+        self.configuration = configuration
+        self.say = say
+    }
+
+    /// Returns the command with which the other nodes join again.
+    ///
+    /// - Parameter confirm: throws to leave everything as it is.
+    package func run(confirm: () throws -> Void) async throws -> String {
+        let disk: DiskRecovery = DiskRecovery(configuration)
+        let services: NodeServices = NodeServices(configuration: configuration)
+        if disk.isInterrupted {
+            say("Finishing an interrupted recovery.")
+            try services.whileDaemonIsStopped { try disk.run(at: .now) }
+        } else if case let preview = try disk.preview(), !preview.isOnlyVoter {
+            try await requireLostQuorum(preview)
+            say(description(of: preview))
+            try confirm()
+            // Nodes may have returned while the question was open.
+            try await requireLostQuorum(preview)
+            try services.whileDaemonIsStopped { try disk.run(at: .now) }
+        } else {
+            say("\(configuration.name) is the only voter, so it needs no recovery.")
+        }
+        return try await NodeUp(defaults: NodeDefaults(), token: nil, say: say).start(configuration)
+    }
+
+    /// Asks the peers, because this node's daemon may be all that is down. The file of peers lacks
+    /// those that it has not heard since it started.
+    private func requireLostQuorum(_ preview: DiskRecovery.Preview) async throws(ShellError) {
+        let codes: Set<Int> = await ClusterMember.responseCodes(
+            ofPeersOf: configuration, and: preview.otherAddresses,
+            to: "/api/v1/nodes/\(configuration.name)")
+        if codes.contains(401) {
+            throw ShellError(
+                .badRequest, "recover the cluster",
+                underlying: "this node was removed, or another one has recovered the cluster; run "
+                    + "\"podmesh reset\" here, and join again")
+        }
+        guard codes.isDisjoint(with: [200, 404]) else {
+            throw ShellError(
+                .badRequest, "recover the cluster",
+                underlying: "it has a quorum, and a recovery would split it; see \"podmesh doctor\""
+            )
+        }
+    }
+
+    private func description(of preview: DiskRecovery.Preview) -> String {
+        let examples: [String] = [
+            "namespaces", "deployments", "statefulsets", "persistentvolumeclaims", "secrets",
+        ].map { "    \($0): \(preview.counts[$0] ?? 0)" }
+        return """
+            \(configuration.name) will keep all \(preview.counts.values.reduce(0, +)) objects on \
+            its disk, up to revision \(preview.revision), among them:
+            \(examples.joined(separator: "\n"))
+            Writes that reached only other nodes are lost. These nodes are removed, and must be \
+            off or reset: \(preview.otherNodes.map(\.text).joined(separator: ", ")).
+            """
+    }
+}

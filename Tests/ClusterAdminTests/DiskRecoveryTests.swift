@@ -1,0 +1,70 @@
+import Base
+import ClusterAdmin
+import Disk
+import Foundation
+import HostSystem
+import NodeConfiguration
+import PKI
+import Store
+import TestSupport
+import Testing
+
+/// On the data directories of ``StoredFormatTests``, which have an object only in their WAL.
+@Suite struct DiskRecoveryTests {
+    private let formats = StoredFormatTests()
+    private let all = ["in-snapshot", "in-wal"]
+
+    private func node(in folder: TestFolder) throws -> MachineConfiguration {
+        try MachineConfiguration(
+            yaml: "{name: machine-1, address: 192.0.2.1, dataDirectory: \(folder.path)/data}",
+            file: "")
+    }
+
+    private func configMaps(in path: String) throws -> [String] {
+        let keys = try #require(IdentityDirectory(dataDirectory: path).read().storageKeys)
+        return formats.configMaps(in: try StoredState.read(path, keys: keys).store)
+    }
+
+    @Test(arguments: ["0.13.0", "0.14.0"])
+    func `a recovery that is cut at any rename or sync is finished by the next`(version: String)
+        throws
+    {
+        var interruptions = 0
+        for calls in 0..<100 {
+            let folder = try formats.unpack(version)
+            let node = try node(in: folder)
+            let path = node.dataDirectory
+            let disk = FaultyDisk(failingAfter: calls)
+            let isCut = (try? DiskRecovery(node, calls: disk.calls).run(at: .now)) == nil
+            if DiskRecovery(node).isInterrupted {
+                interruptions += 1
+                let error = #expect(throws: ShellError.self) { try configMaps(in: path) }
+                #expect(error?.description.contains("podmesh recover") == true)
+            } else {
+                #expect(try configMaps(in: path) == all)
+            }
+            if isCut { try DiskRecovery(node).run(at: .now) }
+            #expect(try configMaps(in: path) == all && configMaps(in: "\(path)/old") == all)
+            #expect(try DiskRecovery(node).preview().revision > 1_000_000_000)
+            withExtendedLifetime(folder) {}
+            if !isCut { break }
+        }
+        #expect(interruptions > 10)
+    }
+
+    @Test func `a full disk leaves the old state as it is`() throws {
+        let folder = try formats.unpack("0.14.0")
+        var node = try node(in: folder)
+        let small = "\(folder.path)/small"
+        try Folder.make(small)
+        try SystemCommand.run("mount", ["-t", "tmpfs", "-o", "size=32m", "tmpfs", small])
+        defer { umount2("\(folder.path)/small", Int32(MNT_DETACH)) }
+        try SystemCommand.run("cp", ["-aT", node.dataDirectory, small])
+        try SystemCommand.run("sh", ["-c", "! cat /dev/zero >\(small)/filler"])
+        node.dataDirectory = small
+        let before = try Folder.list(small)
+        let error = #expect(throws: ShellError.self) { try DiskRecovery(node).run(at: .now) }
+        #expect(error?.code == .noSpace)
+        #expect(try Folder.list(small) == before && configMaps(in: small) == all)
+    }
+}
