@@ -5,8 +5,8 @@ import Synchronization
 /// The thread that writes the log. Batches that wait while it syncs are made durable together by
 /// the next single sync (group commit), and are answered together.
 ///
-/// After the first failure everything is answered with that failure, until a new writer is made
-/// from a log opened again.
+/// After the first failure everything is answered with that failure, until a batch replaces the
+/// whole log.
 package final class DiskWriter: Sendable {
     /// What one `persist` asks for.
     package struct Batch: Sendable {
@@ -61,12 +61,14 @@ package final class DiskWriter: Sendable {
             // What replaces the log is as long as the log is, which tells nothing of the device.
             if !batch.replacesLog {
                 for record in batch.records { queue.bytes += record.count }
+            } else if queue.failure != nil {
+                (queue.failure, queue.batches, queue.bytes) = (nil, [], 0)
             }
             if queue.bytes > waitingBytesMax, queue.failure == nil {
                 queue.failure = ShellError(
                     .other, "write the WAL",
                     underlying: "more than \(waitingBytesMax) bytes are pending; the disk is too"
-                        + " slow or stalled. Check the kernel log, then restart the daemon.")
+                        + " slow or stalled. Check the kernel log.")
             }
             if queue.failure != nil {
                 // Nothing is written any more; only whom to answer is kept.

@@ -17,7 +17,7 @@ package import HostSystem
 /// older segments do not count; removing them may be interrupted and is finished by the next open.
 /// So a crash leaves the whole old log or the whole new one.
 ///
-/// After any failure the log refuses to be written until it is opened again, because what a failed
+/// After a failure the log takes no append until it is replaced or reopened, because what a failed
 /// sync left on the disk is unknown (Rebello et al., "Can Applications Recover from fsync
 /// Failures?", 2020). Not `Sendable`: it belongs to one thread, see ``DiskWriter``.
 package final class WriteAheadLog {
@@ -80,9 +80,9 @@ package final class WriteAheadLog {
     /// Makes `records` the whole log, durably, in place of all before and of all that waits. The
     /// snapshot that they build upon must be durable already.
     package func replace(with records: [[UInt8]]) throws(ShellError) {
-        try refuseAfterFailure()
         waiting.removeAll()
         try attempt { () throws(ShellError) in try rebase(on: records) }
+        failure = nil
     }
 
     /// Seals with the newest of these keys from now on, and writes what is there anew with it.
@@ -109,9 +109,11 @@ package final class WriteAheadLog {
 
     /// The segment before is full; no frame goes into the new one before the marker names it.
     private func begin(isBase: Bool, _ records: [[UInt8]]) throws(ShellError) {
+        // A disk that was full may have little room.
+        let wanted: Int = failure == nil ? endOffset * 2 : 0
         let made = try Self.make(
             number: segment.number + 1, previousSalt: isBase ? 0 : segment.salt, isBase: isBase,
-            records, min(segmentBytesMax, max(Self.segmentBytesMin, endOffset * 2)), keys,
+            records, min(segmentBytesMax, max(Self.segmentBytesMin, wanted)), keys,
             in: directory, calls: calls)
         segment = made.segment
         writer = FrameWriter(made.file, end: made.size, allocated: segment.allocated)
@@ -141,6 +143,8 @@ package final class WriteAheadLog {
         let path = "\(directory)/\(LogSegment.name(number))"
         let file = try File(
             opening: "\(path).tmp", O_RDWR | O_CREAT | O_TRUNC, calls: calls)
+        // A failed attempt must not keep the space that others have freed.
+        defer { unlink("\(path).tmp") }
         let isAllocated = try file.allocate(segmentBytes)
         let segment = LogSegment(
             number: number, salt: random.next(), previousSalt: previousSalt,

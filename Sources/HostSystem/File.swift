@@ -220,11 +220,11 @@ extension ShellError {
         case ENOSPC, EDQUOT, EFBIG:
             return ShellError(
                 .noSpace, operation,
-                underlying: "\(text); free space on the file system, then restart")
+                underlying: "\(text); free space on the file system")
         case EROFS:
             return ShellError(
                 .readOnly, operation,
-                underlying: "\(text); remount it read-write, then restart")
+                underlying: "\(text); remount it read-write")
         case EIO:
             return ShellError(
                 .inputOutput, operation,

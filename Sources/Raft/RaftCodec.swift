@@ -51,6 +51,12 @@ package enum RaftCodec {
         case .snapshotProgress(let term, let index, let offset):
             write([term, index, offset], kind: 12, to: &writer)
         case .timeoutNow(let term): write([term], kind: 13, to: &writer)
+        case .appendReceived(let term, let index): write([term, index], kind: 26, to: &writer)
+        case .leaseRequest(let stamp): write([stamp], kind: 27, to: &writer)
+        case .leaseGrant(let stamp, let voters):
+            write([stamp], kind: 28, to: &writer)
+            write(voters, to: &writer)
+        case .leaseEcho(let stamp, let index): write([stamp, index], kind: 29, to: &writer)
         case .readRequest(let identifier): write([identifier], kind: 16, to: &writer)
         case .readResponse(let identifier, let index):
             write([identifier, index], kind: 17, to: &writer)
@@ -141,6 +147,10 @@ package enum RaftCodec {
             return .heartbeatResponse(
                 term: try readNumber(&reader), round: try readNumber(&reader),
                 stamp: try readNumber(&reader))
+        case 26: return try .appendReceived(term: readNumber(&reader), index: readNumber(&reader))
+        case 27: return try .leaseRequest(stamp: readNumber(&reader))
+        case 28: return try .leaseGrant(stamp: readNumber(&reader), voters: readNames(&reader))
+        case 29: return try .leaseEcho(stamp: readNumber(&reader), index: readNumber(&reader))
         default: throw DecodeError(expected: "a Raft message", offset: 0)
         }
     }

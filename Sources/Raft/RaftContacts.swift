@@ -67,6 +67,10 @@ struct RaftMemberContact: Equatable, Sendable {
     var candidate: Answer
     /// No later leader was elected before it was heard.
     var confirmed: Answer
+    /// When this leader last granted it a lease (``RaftFailsafe``).
+    var grantedAt: Instant = .zero
+
+    var latest: Instant { max(confirmed.heardAt, grantedAt) }
 
     init(from index: UInt64, since now: Instant) {
         from = index

@@ -8,7 +8,7 @@ extension RaftCore {
 
     /// Of a leader: an instant after that machine's last contact, whether it is a member or not.
     package func contact(of machine: MachineName) -> Instant {
-        position(of: machine).map { peers[$0].contact.confirmed.heardAt }
+        position(of: machine).map { peers[$0].contact.latest }
             ?? contacts.strangersSince
     }
 
@@ -80,7 +80,7 @@ extension RaftCore {
 
     // MARK: Both
 
-    private mutating func note(contact instant: Instant, into out: inout Outbox<RaftEffect>) {
+    mutating func note(contact instant: Instant, into out: inout Outbox<RaftEffect>) {
         guard contacts.latest.map({ $0 < instant }) ?? true else { return }
         contacts.latest = instant
         out.append(.contact(instant))

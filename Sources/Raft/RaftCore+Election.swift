@@ -130,6 +130,7 @@ extension RaftCore {
         role = .follower
         if hardState.votedFor != peer {
             hardState.votedFor = peer
+            failsafe.noteSupport(for: peer, term: term)
             durability.noteHardState()
         }
         if electionDeadline != nil { resetElectionDeadline(at: now) }

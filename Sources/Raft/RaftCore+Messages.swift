@@ -10,11 +10,11 @@ extension RaftCore {
             out.append(.mark("raft.message.forged"))
             return
         }
-        guard durability.writesInFlight < limits.persistsInFlightMax else {
+        guard durability.writesInFlight < limits.persistsInFlightMax || message.needsNoDisk else {
             out.append(.mark("raft.disk.stalled"))
             return
         }
-        guard !durability.hasFailed || message.needsNoDisk else {
+        guard !durability.hasFailed || message.needsNoDisk || fitsInMemory(message) else {
             out.append(.mark("raft.disk.refused"))
             return
         }
@@ -34,7 +34,7 @@ extension RaftCore {
         case .snapshotChunk(let chunk):
             onLeaderMessage(message, of: chunk.term, from: peer, at: now, into: &out)
         case .appendResponse(let term, _), .heartbeatResponse(let term, _, _),
-            .snapshotProgress(let term, _, _):
+            .snapshotProgress(let term, _, _), .appendReceived(let term, _):
             onFollowerMessage(message, of: term, from: peer, at: now, into: &out)
         case .appendRejected(let rejection):
             onFollowerMessage(message, of: rejection.term, from: peer, at: now, into: &out)
@@ -57,6 +57,10 @@ extension RaftCore {
             onReadResponse(identifier, index: index, into: &out)
         case .readRefused(let identifier, let rejection):
             onReadRefused(identifier, rejection, into: &out)
+        case .leaseRequest(let stamp): onLeaseRequest(stamp, from: peer, at: now, into: &out)
+        case .leaseGrant(let stamp, let voters):
+            onLeaseGrant(stamp, voters, from: peer, at: now, into: &out)
+        case .leaseEcho(let stamp, let index): onHeard(stamp, applied: index, at: now, into: &out)
         }
     }
 
@@ -117,6 +121,8 @@ extension RaftCore {
         switch message {
         case .appendResponse(_, let match):
             onAppendResponse(match, at: now, position: position, into: &out)
+        case .appendReceived(_, let index):
+            onAppendReceived(index, at: now, position: position, into: &out)
         case .appendRejected(let rejection):
             onAppendRejected(rejection, at: now, position: position, into: &out)
         case .heartbeatResponse(_, let round, let stamp):
@@ -133,11 +139,13 @@ extension RaftMessage {
     /// what is committed of the log that it has, and its clients' requests go on to the leader.
     fileprivate var needsNoDisk: Bool {
         switch self {
-        case .heartbeat, .commit, .proposalRefused, .changeRefused, .readResponse, .readRefused:
+        case .heartbeat, .commit, .proposalRefused, .changeRefused, .readResponse, .readRefused,
+            .leaseRequest, .leaseGrant, .leaseEcho:
             true
         case .preVoteRequest, .preVoteResponse, .voteRequest, .voteResponse, .append,
             .appendResponse, .appendRejected, .heartbeatResponse, .snapshotChunk,
-            .snapshotProgress, .timeoutNow, .forwardProposal, .forwardMembership, .readRequest:
+            .snapshotProgress, .timeoutNow, .forwardProposal, .forwardMembership, .readRequest,
+            .appendReceived:
             false
         }
     }

@@ -292,9 +292,7 @@ extension RaftCore {
         }
         if append.previousIndex < commitIndex {
             // What is committed agrees with every later leader (Raft §5.4.3).
-            promise(
-                .send(to: peer, .appendResponse(term: term, match: commitIndex)), at: now,
-                into: &out)
+            acknowledge(commitIndex, to: peer, at: now, into: &out)
             return
         }
         guard log.term(at: append.previousIndex) == append.previousTerm else {
@@ -313,7 +311,7 @@ extension RaftCore {
         // Entries arrive, so the snapshot that was on its way is no longer wanted.
         incoming = nil
         let match = append.previousIndex + UInt64(append.entries.count)
-        promise(.send(to: peer, .appendResponse(term: term, match: match)), at: now, into: &out)
+        acknowledge(match, to: peer, at: now, into: &out)
         advanceCommit(to: min(append.commit, match), into: &out)
     }
 

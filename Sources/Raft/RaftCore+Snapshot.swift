@@ -12,7 +12,7 @@ extension RaftCore {
         if isDue { saveSnapshot(into: &out) }
     }
 
-    private mutating func saveSnapshot(into out: inout Outbox<RaftEffect>) {
+    mutating func saveSnapshot(into out: inout Outbox<RaftEffect>) {
         // While the leader's is installed, this machine's would take the place of a newer one.
         guard !isSavingSnapshot, incoming?.isInstalling != true,
             let term = log.term(at: appliedIndex)

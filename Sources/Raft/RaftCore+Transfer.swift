@@ -84,6 +84,9 @@ extension RaftCore {
         let isStalled = now - since >= configuration.diskStallMax
         let isOvertaken = lastIndex > durability.durableIndex && commitIndex >= lastIndex
         guard isStalled || isOvertaken, let successor = bestVoter(at: now) else { return }
+        // An election would need this disk too, and without a leader the leases would end.
+        guard membership.isQuorum({ position(of: $0).map { isAlive(peers[$0], at: now) } ?? false })
+        else { return }
         out.append(.mark("raft.disk.handover"))
         _ = begin(transferTo: successor, isForDisk: true, at: now, into: &out)
     }
@@ -91,9 +94,10 @@ extension RaftCore {
     /// The disk refuses writes. A leader steps down at once; the best of the others need not
     /// wait for a timeout.
     mutating func onPersistFailed(at now: Instant, into out: inout Outbox<RaftEffect>) {
-        guard !durability.hasFailed else { return }
+        let isNews: Bool = !durability.hasFailed
+        durability.fail(rewriteAt: now + rewritePause)
+        guard isNews else { return }
         out.append(.mark("raft.disk.failed"))
-        durability.fail()
         if role == .leader, let successor = bestVoter(at: now) {
             out.append(.send(to: successor, .timeoutNow(term: term)))
         }

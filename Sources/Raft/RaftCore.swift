@@ -52,6 +52,7 @@ package struct RaftCore: Sendable {
     /// Tells this run's forwarded requests from those of earlier ones.
     let life: UInt64
     var contacts: RaftContacts
+    var failsafe: RaftFailsafe = RaftFailsafe()
     /// Voters that granted the current campaign or pre-campaign.
     var grants: [MachineName] = []
     var incoming: RaftIncomingSnapshot?
@@ -169,6 +170,8 @@ package struct RaftCore: Sendable {
             earliest = electionDeadline
         }
         if let readDeadline = reads.deadline { earliest = min(earliest, readDeadline) }
+        if let rewriteAt = durability.rewriteAt { earliest = min(earliest, rewriteAt) }
+        if let leaseRequestAt { earliest = min(earliest, leaseRequestAt) }
         return earliest == .distantFuture ? nil : earliest
     }
 
@@ -204,6 +207,8 @@ package struct RaftCore: Sendable {
 
     private mutating func onWake(at now: Instant, into out: inout Outbox<RaftEffect>) {
         expireReads(at: now, into: &out)
+        rewriteLogIfDue(at: now, into: &out)
+        requestLeaseIfDue(at: now, into: &out)
         if role == .leader {
             onLeaderWake(at: now, into: &out)
         } else if let electionDeadline, now >= electionDeadline {
@@ -218,6 +223,7 @@ package struct RaftCore: Sendable {
         }
         if role != published.role || leader != published.leader || term != published.term {
             out.append(.roleChanged(role, leader: leader, term: term))
+            if let leader { failsafe.noteSupport(for: leader, term: term) }
             published.role = role
             published.leader = leader
             published.term = term
@@ -230,7 +236,7 @@ package struct RaftCore: Sendable {
         published.membership = membership
     }
 
-    private mutating func makePersist(at now: Instant) -> RaftPersist {
+    mutating func makePersist(at now: Instant) -> RaftPersist {
         let isCheckpoint = durability.isCheckpointDue
         let from = isCheckpoint ? snapshot.index + 1 : durability.appendedFrom
         let entries = from.map { log.tail(from: $0) } ?? []

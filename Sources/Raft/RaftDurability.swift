@@ -38,8 +38,10 @@ struct RaftDurability: Equatable, Sendable {
     private(set) var appendedFrom: UInt64?
     private(set) var isCheckpointDue = false
     /// The disk refused a write. What it holds is unknown from then on, so nothing is promised
-    /// until the machine starts again from what it reads back.
+    /// until a checkpoint has replaced it.
     private(set) var hasFailed = false
+    /// When to try that checkpoint; nil while one is under way, or none is needed.
+    private(set) var rewriteAt: Instant?
 
     init(durableIndex: UInt64) { self.durableIndex = durableIndex }
 
@@ -109,7 +111,10 @@ struct RaftDurability: Equatable, Sendable {
 
     /// The disk has everything up to the given write; the promises that may leave now, in order.
     mutating func finishWrites(upTo persistence: RaftPersistence) -> [Promise] {
-        guard !hasFailed else { return [] }
+        if hasFailed {
+            guard writes.first?.sequence == persistence.sequence else { return [] }
+            hasFailed = false
+        }
         var done = 0
         while done < writes.count, writes[done].sequence <= persistence.sequence {
             durableIndex = max(durableIndex, writes[done].lastIndex)
@@ -125,10 +130,16 @@ struct RaftDurability: Equatable, Sendable {
         return promises
     }
 
-    /// The disk refused a write: what waits for it is dropped, and nothing is promised again.
-    mutating func fail() {
+    /// The disk refused a write: what waits for it is dropped.
+    mutating func fail(rewriteAt instant: Instant) {
         hasFailed = true
+        rewriteAt = instant
         withheld = []
         writes = []
+    }
+
+    mutating func beginRewrite() {
+        rewriteAt = nil
+        isCheckpointDue = true
     }
 }

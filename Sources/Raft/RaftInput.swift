@@ -15,7 +15,7 @@ package enum RaftInput: Equatable, Sendable {
     /// Everything up to and with this persist effect is durable.
     case persisted(upTo: RaftPersistence)
     /// The disk refused a write: it is full, read-only or broken. This machine votes for nobody,
-    /// acknowledges nothing and does not lead until it starts again.
+    /// acknowledges nothing and does not lead until a later checkpoint succeeds.
     case persistFailed
     /// The state machine's snapshot that `.saveSnapshot` asked for is durable.
     case snapshotSaved(RaftSnapshotMetadata)

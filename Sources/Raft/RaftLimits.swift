@@ -40,6 +40,8 @@ package struct RaftLimits: Equatable, Sendable {
     /// Bytes of all entries that are held; a machine whose snapshots fail beyond it does as if its
     /// disk refused writes, before that and the memory are full.
     package var logBytesMax = 1 << 30
+    /// Bytes of entries up to which a node whose disk has failed follows the log in memory.
+    package var unwrittenLogBytesMax: Int = 256 << 20
     /// Entries kept in memory behind a snapshot, so that a follower that is a little behind
     /// gets entries instead of the snapshot.
     package var entriesKeptBehindSnapshot = 1_024
@@ -103,6 +105,8 @@ package struct RaftConfiguration: Equatable, Sendable {
     /// A leader hands over when its disk has not answered a write for this long, whatever the
     /// others do.
     package var diskStallMax = Span.milliseconds(1_000)
+    /// How long after a contact this node's fenced Pods may run. Nil if nothing is fenced.
+    package var fencingLease: Span?
     package var limits = RaftLimits()
 
     package init(name: MachineName) { self.name = name }

@@ -38,6 +38,15 @@ package enum RaftMessage: Hashable, Sendable {
     case readRequest(identifier: UInt64)
     case readResponse(identifier: UInt64, index: UInt64)
     case readRefused(identifier: UInt64, RaftRejection)
+    /// The sender's disk is stalled or has failed, and its log agrees up to `index` in memory. This
+    /// keeps entries coming, and counts towards no commit.
+    case appendReceived(term: UInt64, index: UInt64)
+    /// Asks a voter to renew the sender's lease; see ``RaftFailsafe``.
+    case leaseRequest(stamp: UInt64)
+    case leaseGrant(stamp: UInt64, voters: [MachineName])
+    /// What a heartbeat's `heard` says, for a member whose acknowledgements do not show whether it
+    /// has applied the log up to `index`.
+    case leaseEcho(stamp: UInt64, index: UInt64)
 }
 
 /// Whose request a forwarded one is. The leader repeats it in a refusal and keeps nothing.
@@ -153,8 +162,11 @@ extension RaftMessage {
             Self.isSmall(term)
         case .append(let append):
             Self.isSmall(append.term, append.previousIndex, append.previousTerm, append.commit)
-        case .appendResponse(let term, let index), .commit(let term, let index):
+        case .appendResponse(let term, let index), .commit(let term, let index),
+            .appendReceived(let term, let index):
             Self.isSmall(term, index)
+        case .leaseRequest(let stamp), .leaseGrant(let stamp, _): Self.isSmall(stamp)
+        case .leaseEcho(let stamp, let index): Self.isSmall(stamp, index)
         case .heartbeatResponse(let term, let round, let stamp):
             Self.isSmall(term, round, stamp)
         case .appendRejected(let rejection):

@@ -42,6 +42,8 @@ import Testing
         .proposalRefused(origin, .overloaded), .changeRefused(origin, .contradictory),
         .readRequest(identifier: .max), .readResponse(identifier: .max, index: 3),
         .readRefused(identifier: .max, .noLeader),
+        .appendReceived(term: 2, index: 9), .leaseRequest(stamp: 7),
+        .leaseGrant(stamp: 7, voters: [Names.a, Names.b]), .leaseEcho(stamp: 7, index: 9),
     ]
     private static let origin = RaftOrigin(life: .max, ticket: Ticket(7))
 

@@ -110,15 +110,47 @@ import Testing
         subject.wait(.seconds(1))
         let request = RaftVoteRequest(term: 9, lastIndex: 9, lastTerm: 9)
         let messages: [RaftMessage] = [
-            .preVoteRequest(request), .voteRequest(request), .append(append),
-            .timeoutNow(term: 2),
+            .preVoteRequest(request), .voteRequest(request), .timeoutNow(term: 2),
         ]
         for message in messages {
             #expect(subject.hear(Names.c, message) == [.mark("raft.disk.refused")])
         }
+        #expect(
+            subject.hear(Names.b, .append(append)) == [
+                .send(to: Names.b, .appendReceived(term: 2, index: 2))
+            ])
         let effects = subject.wakeAtDeadline()
         #expect(sends(effects) == [], "it does not campaign")
         #expect(subject.core.role == .follower)
+    }
+
+    @Test func `a failed WAL is replaced as a whole before anything is acknowledged`() throws {
+        var subject = Subject(term: 2)
+        let append = RaftMessage.append(
+            RaftAppend(
+                term: 2, previousIndex: 1, previousTerm: 1, entries: [command(2, 2)], commit: 0))
+        let acknowledgement = RaftEffect.send(to: Names.b, .appendResponse(term: 2, match: 2))
+        _ = subject.hear(Names.b, append)
+        for _ in 1...2 {
+            let failed = subject.lastPersist
+            _ = subject.give(.persistFailed)
+            subject.wait(.seconds(2))
+            guard case .persist(let persist)? = subject.give(.wake).first else {
+                Issue.record("the write is not retried")
+                return
+            }
+            #expect(persist.checkpoint != nil && persist.entries.map(\.index) == [1, 2])
+            _ = subject.give(.persisted(upTo: failed))
+            #expect(!subject.hear(Names.b, append).contains(acknowledgement))
+        }
+        _ = subject.sync()
+        #expect(subject.hear(Names.b, append) == [acknowledgement])
+    }
+
+    @Test func `what is only in a follower's memory commits nothing`() {
+        var subject = Self.stalled()
+        _ = subject.sync()
+        #expect(applied(subject.hear(Names.b, .appendReceived(term: 2, index: 3))) == [])
     }
 
     @Test("its clients are still served through the leader")
