@@ -62,8 +62,12 @@ package final class DatagramSocket {
     /// Sends one datagram; what the network or the kernel refuses is lost, as UDP may.
     package func send(_ bytes: [UInt8], to address: PeerAddress) {
         guard let remote = resolved(address) else { return }
-        let buffer = channel.allocator.buffer(bytes: bytes)
-        channel.writeAndFlush(AddressedEnvelope(remoteAddress: remote, data: buffer), promise: nil)
+        // Not through the channel, which closes for good when a link is down or a firewall objects.
+        _ = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
+            of: NIOBSDSocket.Handle.self
+        ) { socket in
+            remote.withSockAddr { sendto(socket, bytes, bytes.count, 0, $0, socklen_t($1)) }
+        }
     }
 
     private func resolved(_ address: PeerAddress) -> SocketAddress? {

@@ -127,6 +127,26 @@ private struct Rig {
         }
     }
 
+    @Test(arguments: [DNSResponseCode.refused, .serverFailure])
+    func `a rejection is passed on only if every server rejects`(_ code: DNSResponseCode)
+        async throws
+    {
+        try await Rig.with(servers: ["127.0.0.1", "127.0.0.1"]) { rig in
+            func reject() async throws {
+                var (bytes, source) = try await rig.upstream.receive()
+                (bytes[2], bytes[3]) = (bytes[2] | 0x80, code.rawValue)
+                try await rig.upstream.send(bytes, to: source)
+            }
+            try await rig.ask("example.com")
+            try await reject()
+            try await rig.respond()
+            #expect(try await rig.response().answers.count == 1)
+            try await rig.ask("example.org")
+            for _ in 1...2 { try await reject() }
+            #expect(try await rig.response().code == code)
+        }
+    }
+
     @Test func `repeated queries are counted, and see every change of the zone`() async throws {
         try await Rig.with { rig in
             for last in [1, 2] as [UInt8] {

@@ -99,14 +99,18 @@ final class DNSForwarder: Sendable {
         ask(servers[...], of: stub?.domain, request)
     }
 
-    private func ask(_ servers: ArraySlice<String>, of domain: String?, _ request: Request) {
+    /// An earlier server's `rejection` is the response unless one of these has a better one.
+    private func ask(
+        _ servers: ArraySlice<String>, of domain: String?, _ request: Request,
+        rejection: UpstreamResponse? = nil
+    ) {
         // A fresh port and a random identifier make answers hard to forge (RFC 5452).
         guard let address = servers.first,
             let message = request.query.bytes(id: .random(in: 0 ... .max))
-        else { return finish(request, nil) }
+        else { return finish(request, rejection) }
         let others = servers.dropFirst()
         guard let server = try? SocketAddress(ipAddress: address, port: settings.port) else {
-            return ask(others, of: domain, request)
+            return ask(others, of: domain, request, rejection: rejection)
         }
         statistics.withLockedValue { $0.upstreamRequests[address, default: 0] += 1 }
         let exchange = UpstreamExchange(message, on: eventLoop) { [statistics] in
@@ -122,9 +126,9 @@ final class DNSForwarder: Sendable {
                     $0.servers[domain]?.note(address, hasAnswered: response != nil, at: .now)
                 }
             }
-            guard response == nil else { return finish(request, response) }
+            guard response?.isRejection ?? true else { return finish(request, response) }
             statistics.withLockedValue { $0.upstreamFailures[address, default: 0] += 1 }
-            ask(others, of: domain, request)
+            ask(others, of: domain, request, rejection: rejection ?? response)
         }
     }
 

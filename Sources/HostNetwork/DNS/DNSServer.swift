@@ -1,4 +1,5 @@
 package import Base
+import Glibc
 import HTTP
 import HostSystem
 package import NIOConcurrencyHelpers
@@ -92,16 +93,7 @@ package final class DNSServer: Sendable {
 
     /// Reads from the sockets, which it owns from now on.
     package func serve(_ sockets: DNSSockets) async throws {
-        let datagrams = try await DatagramBootstrap(group: eventLoop)
-            .channelOption(.datagramVectorReadMessageCount, value: 32)
-            .channelOption(
-                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 32 * 2_048))
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(DNSDatagramHandler(self))
-                }
-            }
-            .withBoundSocket(sockets.datagram).get()
+        try await serveDatagrams(on: sockets.datagram).get()
         let gauge = ConnectionGauge(limit: 256)
         let streams = try await ServerBootstrap(group: eventLoop)
             .childChannelOption(.writeBufferWaterMark, value: Self.answersWaterMark)
@@ -122,7 +114,31 @@ package final class DNSServer: Sendable {
             .withBoundSocket(sockets.stream).get()
         // NIO has just shortened the backlog to its default.
         sockets.listen()
-        state.withLockedValue { $0.listeners += [datagrams, streams] }
+        state.withLockedValue { $0.listeners.append(streams) }
+    }
+
+    /// NIO closes a channel when one send fails, as it does while a link is down or a firewall
+    /// drops the packet. So each channel gets a duplicate of the socket, and a new one follows it.
+    private func serveDatagrams(on socket: Int32) -> EventLoopFuture<Void> {
+        DatagramBootstrap(group: eventLoop)
+            .channelOption(.datagramVectorReadMessageCount, value: 32)
+            .channelOption(
+                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 32 * 2_048))
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(DNSDatagramHandler(self))
+                }
+            }
+            .withBoundSocket(fcntl(socket, F_DUPFD_CLOEXEC, 0)).map { [self] channel in
+                state.withLockedValue { $0.listeners.append(channel) }
+                channel.closeFuture.whenComplete { [self] _ in
+                    let isWanted: Bool = state.withLockedValue { state in
+                        defer { state.listeners.removeAll { $0 === channel } }
+                        return state.listeners.contains { $0 === channel }
+                    }
+                    if isWanted { _ = serveDatagrams(on: socket) } else { Glibc.close(socket) }
+                }
+            }
     }
 
     /// Leaves further queries in the sockets, and waits until those already read have responses.
@@ -142,7 +158,9 @@ package final class DNSServer: Sendable {
     }
 
     package func close() async {
-        for listener in state.withLockedValue({ $0.listeners }) { try? await listener.close() }
+        for listener in state.withLockedValue({ exchange(&$0.listeners, with: []) }) {
+            try? await listener.close()
+        }
     }
 
     /// Answers one query; nothing at all for bytes that are no query.

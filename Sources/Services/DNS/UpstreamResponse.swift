@@ -48,6 +48,9 @@ package struct UpstreamResponse: Sendable {
         lifetimeSeconds = lifetime(findings)
     }
 
+    /// Whether another server may know better.
+    package var isRejection: Bool { code == .refused || code == .serverFailure }
+
     var messageBytes: Int { bytes.count }
 
     /// The memory that it needs.
