@@ -20,14 +20,15 @@ package enum Systemd {
         }
     }
 
-    /// Moves this process from its unit's cgroup to one of this name, so that systemd does not
+    /// Moves a process, by default this one, to a cgroup of this name, so that systemd does not
     /// report it as left over when the unit restarts.
-    package static func leaveUnit(forCgroup name: String) {
+    package static func leaveUnit(forCgroup name: String, process: Int32 = 0) {
         guard isRunning else { return }
         for root in ["/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"]
         where access("\(root)/cgroup.procs", F_OK) == 0 {
             mkdir("\(root)/\(name)", 0o755)
-            try? File(opening: "\(root)/\(name)/cgroup.procs", O_WRONLY).write(Array("0".utf8))
+            try? File(opening: "\(root)/\(name)/cgroup.procs", O_WRONLY)
+                .write(Array("\(process)".utf8))
         }
     }
 }

@@ -17,7 +17,6 @@ struct HoldDNSCommand: ParsableCommand {
 
     func run() throws {
         try? File(opening: "/proc/self/comm", O_WRONLY).write(Array(DNSSocketHolder.name.utf8))
-        Systemd.leaveUnit(forCgroup: DNSSocketHolder.name)
         try DNSSocketHolder.run(listener: listener, sockets: sockets)
     }
 }

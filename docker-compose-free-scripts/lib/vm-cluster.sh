@@ -8,6 +8,7 @@ reaches_all() {
         kubectl exec busybox2 -- timeout 20 wget -qO- "$address:8080" || return 1
     done
 }
+is_healthy() { on "$1" podmesh doctor | grep '^ok  *node$'; }
 # install_package DEB N
 install_package() {
     put "$2" "$1" /root/podmesh_amd64.deb

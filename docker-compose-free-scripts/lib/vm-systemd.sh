@@ -34,12 +34,13 @@ END
     await "statistics follow the systemd driver" has_usage
 
     before=$(containers)
+    on 3 'journalctl --lines 1 --cursor-file /run/before' >/dev/null
     install_package "$deb" 3
     await "vm-3 is Ready after a reinstall" is_ready 3
     expect "no container restarted" test "$before" = "$(containers)"
     expect "the guard has its own name, and is not left over" on 3 \
         'pgrep --exact podmesh-guard &&
-        ! journalctl --unit podmesh | grep -i "left-over\|remains running"'
+        ! journalctl --unit podmesh --cursor-file /run/before | grep -i "left-over\|remains running"'
     on 3 'pkill -STOP --exact podmesh'
     await "the guard fences the Pod of a frozen daemon" on 3 "! pgrep --full '^sleep 77777'"
     on 3 'pkill -CONT --exact podmesh'

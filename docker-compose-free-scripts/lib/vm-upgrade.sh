@@ -56,7 +56,7 @@ test_package_upgrade() {
     before=$(containers)
     for number in 1 2 3; do
         install_package "$deb" $number
-        await "vm-$number is Ready after the upgrade" on $number podmesh doctor
+        await "vm-$number is Ready after the upgrade" is_healthy $number
         await "the examples run" is_serving
     done
     expect "the upgrade restarted no container" test "$before" = "$(containers)"

@@ -19,10 +19,12 @@ package enum DNSSocketHolder {
         let listener: Int32 = try handover.listen()
         defer { close(listener) }
         let descriptors: [Int32] = [listener] + sockets.flatMap(\.descriptors)
-        try DetachedProcess.start(
+        let holder: Int32 = try DetachedProcess.start(
             "/proc/self/exe", [name, subcommand] + descriptors.map { "\($0)" },
             environment: getenv("PATH").map { ["PATH=\(String(cString: $0))"] } ?? [],
             inheriting: descriptors)
+        // The holder itself would be too late on a slow machine: this daemon is about to exit.
+        Systemd.leaveUnit(forCgroup: name, process: holder)
     }
 
     /// The holder's work. If no daemon follows, it leaves port 53 to others, such as version 0.13.
