@@ -155,6 +155,19 @@ fencing:
     # there is none.
     watchdogDevice: /dev/watchdog
 
+backup:
+    # How often this node saves a snapshot; 0 turns that off.
+    intervalMinutes: 360
+    # How many are kept, and their total size. The newest always stays.
+    retention: 12
+    maxSizeMegabytes: 1024
+    # By default, backups in the data directory.
+    directory: /var/lib/podmesh/backups
+    # Its first line also decrypts the snapshots. By default there is none.
+    passphraseFile: /etc/podmesh/backup-passphrase
+    # Run by sh with each new snapshot as $1; needs passphraseFile. By default there is none.
+    copyCommand: rclone --config /etc/podmesh/rclone.conf copy "$1" offsite:podmesh
+
 audit:
     # An audit.k8s.io/v1 Policy. By default there is none, and auditing is off.
     policyFile: /etc/podmesh/audit-policy.yaml

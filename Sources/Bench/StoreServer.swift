@@ -1,5 +1,6 @@
 import Base
 import ClusterAdmin
+import ClusterSetup
 import Disk
 import Foundation
 import Glibc

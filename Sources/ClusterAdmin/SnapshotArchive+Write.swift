@@ -12,23 +12,6 @@ extension SnapshotArchive {
         let store = change(self.store)
         var metadata = self.metadata
         metadata.index = store.appliedIndex
-        try Self.write(store, metadata, to: path, .plain, savedAt: reader.savedAt)
-    }
-
-    static func write(
-        _ store: StoreCore, _ metadata: RaftSnapshotMetadata, to path: String,
-        _ sealing: SealedFileWriter.Sealing, savedAt: Int64
-    ) throws(ShellError) {
-        let writer = try SnapshotWriter(
-            creating: path, sealing, metadata: RaftRecord.snapshot(metadata).encoded(),
-            savedAt: savedAt)
-        do {
-            try store.encodeBlocks { try writer.append($0) }
-        } catch let error as ShellError {
-            throw error
-        } catch {
-            throw ShellError(.other, "write \(path)", underlying: "\(error)")
-        }
-        try writer.finish()
+        try SnapshotWriter.write(store, metadata, to: path, .plain, savedAt: reader.savedAt)
     }
 }

@@ -131,6 +131,9 @@ private struct RestoredCluster {
     /// The keyring with one authority, and every name's record.
     let operations: [Store.Operation]
 
+    /// Old nodes may renew their certificates later, with the time in seconds as the serial.
+    private static let serialsSkipped: UInt64 = 1 << 32
+
     init(
         of book: IdentityBook, _ old: Keyring, oldFolder: String?,
         _ configuration: MachineConfiguration, at now: WallTime
@@ -148,7 +151,8 @@ private struct RestoredCluster {
             [.put(Keyring.key, founder.keyring.document.bytes)]
             + book.names.filter { $0 != name }.compactMap { book.records[$0] }.map { record in
                 var barred = record
-                barred.barredUpTo = max(record.barredUpTo, record.certified.serial)
+                barred.barredUpTo =
+                    max(record.barredUpTo, record.certified.serial) &+ Self.serialsSkipped
                 barred.removedAt = record.removedAt ?? now
                 return .put(MachineRecord.key(of: record.name), barred.document.bytes)
             } + [.put(MachineRecord.key(of: name), founder.record.document.bytes)]

@@ -13,10 +13,7 @@ extension StoredState {
         return try read(dataDirectory, keys: identity.read().storageKeys ?? .none)
     }
 
-    var members: [MachineRecord] {
-        let book: IdentityBook = IdentityBook(store.snapshot)
-        return book.names.compactMap { book.records[$0] }.filter { !$0.isRemoved }
-    }
+    var members: [MachineRecord] { IdentityBook(store.snapshot).members }
 
     func address(of node: MachineName) -> String? {
         store.snapshot[Key(group: "", resource: "nodes", name: node.text)]
@@ -27,7 +24,7 @@ extension StoredState {
     func writeBackup(to path: String, passphrase: String?) throws(ShellError) {
         let recipients: KeyEnvelope.Recipients = KeyEnvelope.Recipients(
             machines: members.map { ($0.name, $0.vaultKey) }, passphrase: passphrase)
-        try SnapshotArchive.write(
+        try SnapshotWriter.write(
             store, metadata, to: path, .recipients(recipients), savedAt: WallTime.now.seconds)
     }
 }

@@ -191,6 +191,7 @@ extension DaemonCore {
         case .synchronization:
             pending.remove(number)
             api.hasBeenCurrent = true
+            upkeep.lookAgain(at: now)
             restartKubeletView(at: now)
             reloadNetwork(into: &out)
         case .bootstrap:

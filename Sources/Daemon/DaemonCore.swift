@@ -90,6 +90,7 @@ package struct DaemonCore: Sendable {
         self.store = store
         ownMention = NodeMention(of: configuration.name)
         identities = IdentityBook(store.snapshot)
+        upkeep.stored = IdentityBook(store, applying: restored.entries)
         upkeep.installedSerial = configuration.certificate?.serial
         if configuration.hasMoved { upkeep.noteMove(at: now) }
         self.wallTime = wallTime
@@ -104,8 +105,10 @@ package struct DaemonCore: Sendable {
             replacementDelay: configuration.limits.voterReplacementDelay)
         gossip = GossipCore(
             configuration: configuration.gossip, local: local, random: fork(), now: now)
-        raft = RaftCore(
-            configuration: configuration.raft, restored: restored, random: fork(), now: now)
+        var log: RaftConfiguration = configuration.raft
+        log.fencingLease =
+            configuration.kubelet.fencing.end(after: .zero, toleration: .zero) - .zero
+        raft = RaftCore(configuration: log, restored: restored, random: fork(), now: now)
         api = APICore(configuration: configuration.api, random: fork())
         api.startedAt = wallTime
         api.hasBeenCurrent = false

@@ -19,6 +19,7 @@ import Store
 /// The paths under `/podmesh/v1/`: how newcomers join, and what the command line asks for.
 ///
 ///     GET    authority       the trusted authorities' certificates; anybody may ask
+///     GET    certificate     this node's gossip certificate; anybody may ask
 ///     POST   join            certificates for a newcomer with a good token
 ///
 /// for other machines
@@ -34,6 +35,7 @@ import Store
 ///     POST   keyring/rotate  change to a new authority; ?keepOldSeconds=N
 ///     POST   keyring/hurry   end that change at once
 ///     GET    status          this machine's part in the cluster
+///     GET    problems        what `podmesh doctor` shows of the running daemon
 ///     GET    snapshot        the Store as a snapshot file
 ///     POST   kubeconfig      a new administrator's kubeconfig
 package struct ClusterRoutes: Sendable {
@@ -47,6 +49,8 @@ package struct ClusterRoutes: Sendable {
     package static let rotatePath = prefix + "keyring/rotate"
     package static let hurryPath = prefix + "keyring/hurry"
     static let usagePath = prefix + "usage"
+    static let certificatePath: String = prefix + "certificate"
+    package static let problemsPath: String = prefix + "problems"
 
     let configuration: MachineConfiguration
     let clusterID: String
@@ -68,6 +72,8 @@ package struct ClusterRoutes: Sendable {
             onLoop(exchange, type: "application/x-pem-file") {
                 Array($0.identity.trustedPEM.utf8)
             }
+        case (.GET, Self.certificatePath):
+            onLoop(exchange, type: "application/octet-stream") { $0.sealer.certificate.encoded }
         case (.POST, ClusterJoin.joinPath):
             onLoop(exchange) { try admit(request.body, with: $0, $1) }
         // The API authorizes it first.
@@ -108,6 +114,8 @@ package struct ClusterRoutes: Sendable {
         case (.POST, Self.hurryPath):
             onLoop(exchange) { submit(.hurry, to: $0, $1) { try keyring(of: $0) } }
         case (.GET, Self.statusPath): onLoop(exchange) { status(of: $0).bytes }
+        case (.GET, Self.problemsPath):
+            onLoop(exchange) { Array(try JSONEncoder().encode($0.problems)) }
         case (.GET, Self.snapshotPath): exportSnapshot(to: exchange)
         case (.POST, Self.kubeconfigPath): onLoop(exchange) { try kubeconfig(with: $0) }
         default: return false
@@ -167,14 +175,7 @@ package struct ClusterRoutes: Sendable {
 
     private func exportSnapshot(to exchange: HTTPExchange) {
         shell.eventLoop.execute {
-            let (store, metadata) = shell.assumeIsolated { shell in
-                let (store, raft) = (shell.core.store, shell.core.raft)
-                let term = raft.entry(at: store.appliedIndex)?.term
-                let metadata = RaftSnapshotMetadata(
-                    index: store.appliedIndex, term: term ?? raft.snapshotMetadata.term,
-                    membership: raft.membership)
-                return (store, metadata)
-            }
+            let (store, metadata) = shell.assumeIsolated { $0.appliedState }
             exports.send(store, metadata, to: exchange)
         }
     }

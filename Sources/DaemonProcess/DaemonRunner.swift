@@ -63,6 +63,7 @@ package struct DaemonRunner: Sendable {
         let health = ProxyHealthServer(group: apiLoops, trust: trust, logger: logger)
         let shell = try makeShell(identity, in: directory, trust, health, logger)
         try await shell.prepareWatchdog()
+        await shell.applyRevocations()
         let (runtime, network) = (shell.runtime, shell.network)
         let streams = ContainerStreams(
             runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: shell.jobs,
@@ -80,12 +81,15 @@ package struct DaemonRunner: Sendable {
         let server = try await listen(front, trust, apiLoops)
         await listenAsKubelet(front, trust, apiLoops, logger)
         try await startDNS(shell, on: apiLoops.next())
-        network.prepare()
+        network.prepare(onRulesLost: shell.dns.restoreRules)
         network.holdVirtualAddress(false)
         let networkWatch: NetworkWatch = NetworkWatch(configuration, shell)
         await networkWatch.report()
         await enter(shell, identity)
         AddOnWatch.start(shell)
+        // Like it, these end with the process: they may be waiting for a disk or a peer.
+        Task { await BackupWatch(shell, clusterID: identity.clusterID).run() }
+        Task { await CredentialWatch(shell: shell).run() }
         Systemd.notifyReady()
         logger.info(
             """
@@ -125,13 +129,6 @@ package struct DaemonRunner: Sendable {
                 .identity, "read the node's keys",
                 underlying: "the identity file is corrupt; run \"podmesh forget\" and join again")
         }
-        if sealer.certificate.expiry < WallTime.now.seconds {
-            logger.warning(
-                """
-                this node's certificates have expired: if its peers reject it, run "podmesh \
-                members remove" on another node, then "podmesh forget" and "podmesh join" here
-                """)
-        }
         var settings = DaemonConfiguration(
             configuration, identity: identity, certificate: sealer.certificate)
         settings.neighbours = neighbours
@@ -153,7 +150,7 @@ package struct DaemonRunner: Sendable {
             runtime: try RuntimeClient(endpoint: configuration.containerRuntime.endpoint),
             network: MachineNetwork(
                 configuration: configuration, wireGuardKey: identity.wireGuardKey, health: health,
-                logger: logger),
+                pluginDirectory: RuntimeSettings.installedPluginDirectory, logger: logger),
             eventLoop: loop, logger: logger)
         log.directory.onPersisted { shell.didPersist($0, $1) }
         return shell

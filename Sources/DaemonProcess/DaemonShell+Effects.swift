@@ -79,8 +79,8 @@ extension DaemonShell {
         case .callWebhook(let ticket, let call): ask(call, ticket)
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)
-        case .guardPods(let pods): podGuard.watch(pods)
-        case .guardMounts(let mounts): mountGuard.watch(mounts)
+        case .guardPods(let pods): receive(.kubelet(.podsGuarded(podGuard.watch(pods))))
+        case .guardMounts(let mounts): guardMounts(mounts)
         case .podFenced(let pod): logFencing(of: pod)
         case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
         case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
@@ -93,6 +93,10 @@ extension DaemonShell {
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
         case .mark(let text): logger.debug("\(text)")
         }
+    }
+
+    private func guardMounts(_ mounts: [GuardedMount]) {
+        receive(.kubelet(.mountsGuarded(problem: mountGuard.watch(mounts))))
     }
 
     private func setRoutes(_ routes: [PodRoute]) {
@@ -146,10 +150,7 @@ extension DaemonShell {
     private func save(_ store: StoreCore, as metadata: RaftSnapshotMetadata) {
         log.save(metadata, encoding: store) { [self] result in
             // The log cannot be cut before one is written.
-            didWork(
-                "write a snapshot; free disk space, or this node will accept no more writes until"
-                    + " its daemon is restarted", result, else: .snapshotFailed(metadata)
-            ) {
+            didWork("write a snapshot", result, else: .snapshotFailed(metadata)) {
                 .snapshotSaved(metadata)
             }
         }
@@ -198,12 +199,10 @@ extension DaemonShell {
         switch result {
         case .success: deliver(.persisted(persistence))
         case .failure(let error):
-            // Without its disk the machine can promise nothing: it stops leading at once, and no
-            // vote and no acknowledgement leaves until it is started on a disk that works.
-            logger.critical(
-                """
-                cannot write the WAL; free disk space or repair the disk, then restart the daemon
-                """, metadata: ["error": "\(error)"])
+            // The core tries again every few seconds.
+            if walError.withLockedValue({ exchange(&$0, with: error) })?.code != error.code {
+                logger.critical("cannot write the WAL", metadata: ["error": "\(error)"])
+            }
             deliver(.persistFailed)
         }
     }

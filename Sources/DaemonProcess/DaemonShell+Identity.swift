@@ -31,12 +31,19 @@ extension DaemonShell {
 
     // MARK: Trust
 
+    /// Also called before the first socket is opened.
+    @discardableResult
+    func applyRevocations() -> TrustUpdate {
+        let update: TrustUpdate = core.trustUpdate(savedGeneration: identity.generation)
+        sealer.setSerials(revoked: update.revokedSerials, current: update.currentSerials)
+        for name in update.removedNodes { links?.disconnect(name) }
+        trust.setSerials(revoked: update.revokedSerials, current: update.currentSerials)
+        return update
+    }
+
     /// Trusts and bars whom the Store says.
     func onTrustChanged() {
-        let update = TrustUpdate(core.identities, savedGeneration: identity.generation)
-        for (name, serial) in update.revokedSerials { sealer.revoke(name, upTo: serial) }
-        for name in update.removedNodes { links?.disconnect(name) }
-        trust.bar(update.revokedSerials)
+        let update = applyRevocations()
         if let keyring = core.identities.keyring { openVaults(of: keyring) }
         if let issuing { frontProxy.use(issuing.entry.id, issuing.secrets) }
         if let keyring = update.keyring { adopt(keyring) }
@@ -125,7 +132,9 @@ extension DaemonShell {
             logger.error("cannot renew certificates", metadata: ["error": "\(error)"])
             return
         }
-        request(.renew(certificate.certified)) { shell, error in
+        var certified: MachineRecord.Certified = certificate.certified
+        certified.previousSerial = sealer.certificate.serial
+        request(.renew(certified)) { shell, error in
             if let error {
                 shell.logger.warning("certificates were not renewed: \(error.message)")
                 return

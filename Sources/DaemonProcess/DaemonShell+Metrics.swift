@@ -5,6 +5,7 @@ import Gossip
 import HTTP
 import HostNetwork
 import HostSystem
+import NIOConcurrencyHelpers
 import NIOHTTP1
 import NodeMetrics
 import Raft
@@ -47,6 +48,7 @@ extension DaemonShell {
         addIdentities(to: &text)
         addAudit(to: &text)
         dns.statistics.add(to: &text)
+        backups.withLockedValue { $0 }.add(to: &text)
         return text.text + ProcessMetrics().text
     }
 

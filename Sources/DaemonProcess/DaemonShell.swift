@@ -36,6 +36,9 @@ actor DaemonShell {
     var core: DaemonCore
     var sealer: DatagramSealer
     let log: LogDirectory
+    /// Why a write of the WAL last failed.
+    nonisolated let walError: NIOLockedValueBox<ShellError?> = NIOLockedValueBox(nil)
+    nonisolated let backups: NIOLockedValueBox<BackupStatus> = NIOLockedValueBox(BackupStatus())
     let runtime: RuntimeClient
     nonisolated let listLog: ProblemLog
     let network: MachineNetwork

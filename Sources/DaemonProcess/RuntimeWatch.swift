@@ -1,6 +1,5 @@
 import ContainerRuntime
 import Daemon
-import HostNetwork
 import HostSystem
 import Kubelet
 import Logging
@@ -49,9 +48,11 @@ struct RuntimeWatch: Sendable {
             }
             // A runtime that comes back may have another cgroup driver.
             if !isReady { nextExamination = .now }
-            report(
-                problems + shell.network.problems + sandboxProblems.withLockedValue { $0 },
-                &reported)
+            // Other full file systems are a matter of disk pressure.
+            let current: [HostProblem] =
+                FileSystemHealth.readOnly(configuration.writtenDirectories)
+                + FileSystemHealth.full(["/run"]) + (await shell.readinessProblems)
+            report(current + problems + sandboxProblems.withLockedValue { $0 }, &reported)
             if isReady, sandboxWatch == nil {
                 await importImages(&reported)
                 sandboxWatch = Task { await watchSandboxImage() }

@@ -4,6 +4,6 @@ extension FuzzDecoder {
     package static let all = [
         gossip, sealed, raft, record, transaction, snapshot, calls, dns, json, patch, protobuf,
         text, pattern, expressions, requests, objects, wal, snapshotFile, yaml, frames, dnsStream,
-        webSocket, claims, files, strangers, arp, wireMessage, dnsPacketCache,
+        webSocket, claims, files, strangers, arp, wireMessage, dnsPacketCache, netlink,
     ]
 }

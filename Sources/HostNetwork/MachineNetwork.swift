@@ -13,7 +13,8 @@ package import Services
 /// a queue of its own. Of several rule sets that wait, only the newest is loaded.
 ///
 /// Others change the machine's network, too: whoever restarts it, or its firewall, takes routes,
-/// rules and addresses along. So what is missing is given to the kernel again from time to time.
+/// rules and addresses along. So what is missing is restored when the kernel reports that, and
+/// from time to time for the changes that it does not report.
 package final class MachineNetwork: Sendable {
     private let machine: MachineConfiguration
     private var configuration: MachineConfiguration.Network { machine.network }
@@ -25,6 +26,7 @@ package final class MachineNetwork: Sendable {
     private let waitingRules = NIOLockedValueBox<(proxy: ServiceProxy, isProvisional: Bool)?>(nil)
     private let waitingPolicies = NIOLockedValueBox<PolicyRules?>(nil)
     private let failures: NIOLockedValueBox<[RuleSet: String]> = NIOLockedValueBox([:])
+    private let waitingDamage: NIOLockedValueBox<NetworkDamage> = NIOLockedValueBox([])
 
     private enum RuleSet: String, CaseIterable {
         case services = "Service"
@@ -48,13 +50,17 @@ package final class MachineNetwork: Sendable {
     private nonisolated(unsafe) var holdsVirtualAddress = false
     private nonisolated(unsafe) var policies = PolicyTable()
     private nonisolated(unsafe) var hasKeptConnections = false
+    private nonisolated(unsafe) var hostPorts: HostPortRules
 
     private static let restorePeriod = DispatchTimeInterval.seconds(30)
+    /// Lets one repair follow a burst of changes.
+    private static let repairDelay: DispatchTimeInterval = .milliseconds(50)
 
     package init(
         configuration: MachineConfiguration, wireGuardKey: [UInt8], health: ProxyHealthServer,
-        logger: Logger
+        pluginDirectory: String?, logger: Logger
     ) {
+        hostPorts = HostPortRules(pluginDirectory: pluginDirectory)
         machine = configuration
         wireGuard = WireGuardDevice(configuration: configuration, privateKey: wireGuardKey)
         address = configuration.address
@@ -66,11 +72,18 @@ package final class MachineNetwork: Sendable {
 
     /// Lets the machine forward Pods' packets. Routes and rules of an earlier run serve its Pods
     /// until the core has read what they should be.
-    package func prepare() {
+    package func prepare(onRulesLost: @escaping @Sendable () -> Void) {
+        attempt { () throws(ShellError) in
+            try NetlinkWatch.start { [self] damage in
+                if damage.contains(.tables) { onRulesLost() }
+                repairSoon(damage)
+            }
+        }
         queue.async { [self] in
+            attempt { () throws(ShellError) in try FormerNetwork.replace(with: machine) }
             attempt(forwardPackets)
             attempt(filterBridge)
-            attempt(FirewallExceptions(configuration).restore)
+            repair([.firewall, .hostPorts])
             health.start()
             restoreLater()
         }
@@ -82,17 +95,43 @@ package final class MachineNetwork: Sendable {
 
     private func restoreLater() {
         queue.asyncAfter(deadline: .now() + Self.restorePeriod) { [self] in
-            // What a machine forbids was said at the start.
-            try? forwardPackets()
-            try? filterBridge()
-            attempt(FirewallExceptions(configuration).restore)
-            attempt { () throws(ShellError) in try routes.restore() }
-            loadEncryption()
-            loadServices { () throws(ShellError) in try services.restore() }
-            attempt(loading: .policies) { () throws(ShellError) in try policies.restore() }
-            if holdsVirtualAddress { updateVirtualAddress(isNews: false) }
+            repair(.all)
             restoreLater()
         }
+    }
+
+    private func repairSoon(_ damage: NetworkDamage) {
+        let isFirst: Bool = waitingDamage.withLockedValue { waiting in
+            defer { waiting.formUnion(damage) }
+            return waiting.isEmpty
+        }
+        guard isFirst else { return }
+        queue.asyncAfter(deadline: .now() + Self.repairDelay) { [self] in
+            repair(waitingDamage.withLockedValue { exchange(&$0, with: []) })
+        }
+    }
+
+    /// What protects Pods comes first.
+    private func repair(_ damage: NetworkDamage) {
+        if damage.contains(.tables) {
+            attempt(loading: .policies) { () throws(ShellError) in try policies.restore() }
+        }
+        if !damage.isDisjoint(with: [.tables, .routes]) {
+            loadEncryption()
+            attempt { () throws(ShellError) in try routes.restore() }
+        }
+        if damage.contains(.tables) {
+            loadServices { () throws(ShellError) in try services.restore() }
+        }
+        if damage.contains(.hostPorts) {
+            attempt { () throws(ShellError) in try hostPorts.restore() }
+        }
+        if damage.contains(.firewall) { attempt(FirewallExceptions(configuration).restore) }
+        guard damage.contains(.routes) else { return }
+        // What a machine forbids was said at the start.
+        try? forwardPackets()
+        try? filterBridge()
+        if holdsVirtualAddress { updateVirtualAddress(isNews: false) }
     }
 
     /// Leads packets between Pods of this machine through the rules: a Pod that answers to a

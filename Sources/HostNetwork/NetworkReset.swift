@@ -25,5 +25,6 @@ package enum NetworkReset {
         try Folder.remove(
             CNIConfiguration.path(in: configuration.network.cniConfigurationDirectory))
         try FileTree.remove(CNIConfiguration.addressDirectory)
+        try Folder.remove(FormerNetwork.path)
     }
 }

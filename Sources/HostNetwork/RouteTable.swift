@@ -67,9 +67,12 @@ struct RouteTable {
         let tunnel = PodTunnel(address: address, podCIDR: podCIDR)
         // Nothing must come out of it before its rules are there.
         try SystemCommand.run("nft", ["-f", "-"], input: PodTunnel.rules(for: routes))
-        if !isThere {
-            let interface = try MachineInterface(of: address)
-            try SystemCommand.run("ip", tunnel.creation(on: interface.name))
+        let interface: String = try MachineInterface(of: address).name
+        let details: String =
+            isThere ? try SystemCommand.run("ip", ["-d", "link", "show", PodTunnel.device]) : ""
+        if !details.contains(" local \(address) ") || !details.contains(" dev \(interface) ") {
+            if isThere { try SystemCommand.run("ip", ["link", "delete", PodTunnel.device]) }
+            try SystemCommand.run("ip", tunnel.creation(on: interface))
         }
         try Self.run("bridge", PodTunnel.machines(behind: tunnelled))
         try Self.run("ip", tunnel.paths(to: tunnelled))

@@ -1,7 +1,7 @@
 import Glibc
 
 /// Something about a machine that keeps podmesh from working, and the command that fixes it.
-package struct HostProblem: Sendable, Equatable, CustomStringConvertible {
+package struct HostProblem: Sendable, Equatable, Codable, CustomStringConvertible {
     package let message: String
     package let fix: String
     /// False when only some features are affected.

@@ -3,7 +3,8 @@ import Objects
 
 /// Until when the fenced Pods of this machine may run (``Fencing``).
 ///
-/// What the guard was told counts here, too, so that the kubelet never starts what the guard ends.
+/// A lease counts only as far as the guard has confirmed it, so that the kubelet never starts what
+/// the guard does not know, or ends.
 struct FenceTrack: Sendable {
     private struct Fence: Equatable {
         var toleration: Span
@@ -14,6 +15,10 @@ struct FenceTrack: Sendable {
 
     private let fencing: Fencing
     private var fences: [String: Fence] = [:]
+    /// The ends that the guard has confirmed.
+    private var guarded: [String: Instant] = [:]
+    private var guardProblem: String?
+    var watchdogProblem: String?
     /// The contact from which the ends are counted.
     private var contact: Instant?
     /// The guard does not know all of this. At first it may have orders of an earlier daemon.
@@ -65,14 +70,49 @@ struct FenceTrack: Sendable {
     }
 
     func lease(of uid: String, at now: Instant) -> PodLease {
-        guard let fence = fences[uid] else { return .held(until: .distantFuture) }
-        guard let end = fence.end else { return .awaited }
-        return now < end ? .held(until: end) : .lost
+        guard fences[uid] != nil else { return .held(until: .distantFuture) }
+        guard let end = end(of: uid) else { return .awaited }
+        guard end > now else { return .lost }
+        let isGuarded: Bool = guarded[uid] != nil && (guardProblem ?? watchdogProblem) == nil
+        return isGuarded || end == .distantFuture ? .held(until: end) : .awaited
+    }
+
+    private func end(of uid: String) -> Instant? {
+        fences[uid]?.end.map { min($0, guarded[uid] ?? .distantFuture) }
+    }
+
+    /// Nil also where nothing needs the guard.
+    var problem: String? {
+        let isNeeded: Bool = !guarded.isEmpty || (hasFences && contact != .distantFuture)
+        return watchdogProblem ?? (isNeeded ? guardProblem : nil)
+    }
+
+    mutating func onGuarded(_ result: GuardResult, at now: Instant) {
+        guardProblem = result.problem
+        guard let orders = result.orders else { return }
+        noteLapses(at: now)
+        for (uid, end) in inherited where end <= now { lapses[uid] = end...now }
+        inherited = [:]
+        guarded = Dictionary(orders.map { ($0.uid, $0.end) }, uniquingKeysWith: min)
+    }
+
+    private mutating func noteLapses(at now: Instant) {
+        for uid in fences.keys { lapses[uid] = lapse(of: uid, at: now) }
+    }
+
+    /// Sorted. A lease that only got longer is not among them.
+    func changedLeases(since before: FenceTrack, at now: Instant) -> [String] {
+        fences.keys.filter { uid in
+            switch (before.lease(of: uid, at: now), lease(of: uid, at: now)) {
+            case (.held(let old), .held(let new)): new < old
+            case (let old, let new): old != new || before.end(of: uid) == nil
+            }
+        }.sorted()
     }
 
     /// The Pod's current or recent time without a lease, in which the guard may have killed it.
     func lapse(of uid: String, at now: Instant) -> ClosedRange<Instant>? {
-        for case let end? in [inherited[uid], fences[uid]?.end] where end <= now {
+        for case let end? in [inherited[uid], end(of: uid)] where end <= now {
             return end...now
         }
         return lapses[uid].flatMap { now - $0.upperBound < Self.lapseMemory ? $0 : nil }
@@ -90,14 +130,14 @@ struct FenceTrack: Sendable {
     mutating func extend(at now: Instant) {
         guard mayExtend(at: now), let contact else { return }
         grace = Fencing.restartGrace
-        _ = renew(from: contact, at: now)
+        renew(from: contact, at: now)
     }
 
-    /// Asks for ``takeNews(at:)`` to report although no lease has changed.
-    mutating func invalidate() { isStale = true }
+    /// Asks for ``takeNews()`` to report although no lease has changed.
+    mutating func invalidate() { (isStale, isWatchdogStale) = (true, true) }
 
     func end(of uid: String, after now: Instant) -> Instant? {
-        fences[uid]?.end.flatMap { $0 > now ? $0 : nil }
+        end(of: uid).flatMap { $0 > now ? $0 : nil }
     }
 
     /// Whether fenced Pods gain by this contact, or lose: the only voter's is endless until another
@@ -111,12 +151,8 @@ struct FenceTrack: Sendable {
         return false
     }
 
-    /// Counts anew; returns the Pods that did not have a lease. When leases end earlier than
-    /// before, it is all fenced Pods: each is to wake at its new end.
-    mutating func renew(from new: Instant, at now: Instant) -> [String] {
-        let isShorter = new < contact ?? new
-        let concerned = fences.filter { isShorter || now >= $0.value.end ?? .zero }.keys.sorted()
-        for uid in concerned { lapses[uid] = lapse(of: uid, at: now) }
+    mutating func renew(from new: Instant, at now: Instant) {
+        noteLapses(at: now)
         contact = new
         fences = fences.mapValues { fence in
             var fence = fence
@@ -124,7 +160,6 @@ struct FenceTrack: Sendable {
             return fence
         }
         (isStale, isWatchdogStale) = (true, true)
-        return concerned
     }
 
     /// What the watchdog must guard from now on.
@@ -140,12 +175,10 @@ struct FenceTrack: Sendable {
     var hasNewsForWatchdog: Bool { fencing.hasWatchdog && isWatchdogStale && contact != nil }
 
     /// What the guard must know, in order, when that has changed.
-    mutating func takeNews(at now: Instant) -> [GuardedPod]? {
+    mutating func takeNews() -> [GuardedPod]? {
         // Until then a guard knows of an earlier daemon what it has to.
         guard isStale, contact != nil else { return nil }
         isStale = false
-        for (uid, end) in inherited where end <= now { lapses[uid] = end...now }
-        inherited = [:]
         return fences.sorted { $0.key < $1.key }.compactMap { uid, fence in
             guard let end = fence.end, end < .distantFuture else { return nil }
             return GuardedPod(uid: uid, cgroup: fence.cgroup, end: end)

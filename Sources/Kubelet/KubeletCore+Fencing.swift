@@ -7,7 +7,19 @@ extension KubeletCore {
     mutating func onRenewal(
         _ contact: Instant, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) {
-        for uid in fences.renew(from: contact, at: now) {
+        changeLeases(now, &out) { $0.renew(from: contact, at: now) }
+    }
+
+    /// Why fenced Pods cannot start, and may be stopped although the node has its lease.
+    package var guardProblem: String? { fences.problem }
+
+    /// Advances the Pods whose lease the change begins, ends or shortens.
+    mutating func changeLeases(
+        _ now: Instant, _ out: inout Outbox<KubeletEffect>, _ change: (inout FenceTrack) -> Void
+    ) {
+        let before: FenceTrack = fences
+        change(&fences)
+        for uid in fences.changedLeases(since: before, at: now) {
             withPod(uid, now, &out) { $0.advance(&$1) }
         }
     }
@@ -25,7 +37,7 @@ extension KubeletCore {
         let step = restart.deadline == nil ? nil : restart.advance(node.document, at: now)
         if step == .extend { fences.extend(at: now) }
         tellWatchdog(&out)
-        tellGuard(now, &out)
+        tellGuard(&out)
         if step != nil { out.append(.mayStop) }
     }
 
@@ -38,13 +50,20 @@ extension KubeletCore {
         out.append(.guardMounts(fences.takeMounts(of: bound, on: node.document)))
     }
 
-    private mutating func tellGuard(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
+    private mutating func tellGuard(_ out: inout Outbox<KubeletEffect>) {
         // The first list of Pods may be of containers that an earlier daemon has under guard.
-        guard knowsPods, relist.last != nil, let guarded = fences.takeNews(at: now) else { return }
+        guard knowsPods, relist.last != nil, let guarded = fences.takeNews() else { return }
         out.append(.guardPods(guarded))
+    }
+
+    mutating func onPodsGuarded(
+        _ result: GuardResult, _ now: Instant, _ out: inout Outbox<KubeletEffect>
+    ) {
+        changeLeases(now, &out) { $0.onGuarded(result, at: now) }
+        guard result.problem == nil else { return }
         // These writes let the leader rely on the guard, so they follow its orders. One that fails
         // is repeated with the next news.
-        for uid in fences.unconfirmed.sorted() {
+        for uid in fences.unconfirmed.sorted() where fences.lease(of: uid, at: now) != .awaited {
             guard let pod = pods[uid]?.pod else { continue }
             out.append(.write(tickets.next(), Mobility.movable.write(on: pod, at: wall.rfc3339)))
         }

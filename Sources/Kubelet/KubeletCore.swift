@@ -51,6 +51,7 @@ package struct KubeletCore: Sendable {
     var imageAccess = ImageAccess()
     var tokenRequests: [Ticket: (uid: String, request: TokenRequest)] = [:]
 
+    private var wallReadAt: Instant?
     var relist = RelistState()
     var node: NodeReporter
     var reclaimer: VolumeReclaimer
@@ -103,15 +104,9 @@ package struct KubeletCore: Sendable {
         _ input: KubeletInput, at now: Instant, into out: inout Outbox<KubeletEffect>
     ) {
         switch input {
-        case .wallTime(let time):
-            wall = time
-            return
-        case .machine(let facts):
-            node.machine = facts
-            startLimit.fit(to: facts)
-            configuration.resolver = facts.resolver ?? configuration.resolver
-            configuration.hostsFile = facts.hostsFile ?? configuration.hostsFile
-            areResizesStale = true
+        case .wallTime(let time): guard onWallTime(time, now, &out) else { return }
+        case .machine(let facts): onMachine(facts)
+        case .nodeWarning(let reason, let text): recordOnNode(reason, text, isWarning: true, now)
         case .hostProblem(let problem): node.hostProblem = problem
         case .nodeAnnotation(let name, let value):
             node.annotations[name] = value.map(JSON.string) ?? .null
@@ -126,6 +121,8 @@ package struct KubeletCore: Sendable {
                 return
             }
         case .guardInherited(let ends): fences.inherited = ends
+        case .podsGuarded(let result): onPodsGuarded(result, now, &out)
+        case .mountsGuarded(let problem): changeLeases(now, &out) { $0.watchdogProblem = problem }
         case .stopping: onStopping(now, &out)
         case .daemonStalled: startLimit.noteStall(at: now)
         case .shutdown(let grace, let criticalGrace): onShutdown(grace, criticalGrace, now)
@@ -190,6 +187,26 @@ package struct KubeletCore: Sendable {
 
     // MARK: Inputs that concern the machine
 
+    private mutating func onMachine(_ facts: MachineFacts) {
+        node.machine = facts
+        startLimit.fit(to: facts)
+        configuration.resolver = facts.resolver ?? configuration.resolver
+        configuration.hostsFile = facts.hostsFile ?? configuration.hostsFile
+        areResizesStale = true
+    }
+
+    /// Returns whether the clock was stepped. Tokens may then have expired or not be valid yet.
+    private mutating func onWallTime(
+        _ time: WallTime, _ now: Instant, _ out: inout Outbox<KubeletEffect>
+    ) -> Bool {
+        let step: Span = wallReadAt.map { (time - wall) - (now - $0) } ?? .zero
+        (wall, wallReadAt) = (time, now)
+        guard abs(step.seconds) > 10 else { return false }
+        for uid in order { pods[uid]?.volumes.tokenRenewals = [:] }
+        advanceAll(now, &out)
+        return true
+    }
+
     private mutating func onRuntimeReady(
         _ isReady: Bool, _ message: String, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) {
@@ -248,6 +265,7 @@ package struct KubeletCore: Sendable {
     }
 
     private mutating func onWake(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
+        if fences.problem != nil { fences.invalidate() }
         for uid in order {
             let isDue = wakeAt[uid].map { $0 <= now } ?? false
             guard isDue || hasLostLease(uid, now) else { continue }

@@ -22,6 +22,12 @@ package enum KubeletInput: Sendable {
     case contact(Instant)
     /// When the guard ends which Pods, by UID, as an earlier daemon has told it; at the start.
     case guardInherited([String: Instant])
+    /// The result of ``KubeletEffect/guardPods(_:)``.
+    case podsGuarded(GuardResult)
+    /// The result of ``KubeletEffect/guardMounts(_:)``.
+    case mountsGuarded(problem: String?)
+    /// Records a warning Event on the Node.
+    case nodeWarning(reason: String, message: String)
     /// The daemon is about to stop while its Pods run on. Answered by ``KubeletEffect/mayStop``.
     case stopping
     /// The daemon got no CPU for a noticeable time.
@@ -64,6 +70,19 @@ package enum KubeletInput: Sendable {
     /// without hints it looks every ``KubeletLimits/relistPeriod``.
     case containerExited(id: String)
     case wake
+}
+
+/// What became of new orders for the fencing guard.
+package struct GuardResult: Sendable {
+    /// Nil when the guard still has the previous ones.
+    package let orders: [GuardedPod]?
+    /// Why they were not written, or no guard runs.
+    package let problem: String?
+
+    package init(orders: [GuardedPod]?, problem: String? = nil) {
+        self.orders = orders
+        self.problem = problem
+    }
 }
 
 /// A token for the projected volume of a Pod (`authentication.k8s.io/v1` TokenRequest).

@@ -99,6 +99,7 @@ extension MachineConfiguration {
         }
         try readFencing(reader)
         try readAudit(reader)
+        try readBackup(reader)
         try readLoadBalancer(reader)
         try reader.section("addons") { section throws(ConfigurationError) in
             addOns.directory = try section.path("directory", or: addOns.directory)

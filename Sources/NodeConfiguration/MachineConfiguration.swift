@@ -25,6 +25,7 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var loadBalancer: LoadBalancer = LoadBalancer()
     package var addOns: AddOns = AddOns()
     package var storage: Storage = Storage()
+    package var backup: Backup = Backup()
     /// `error`, `warning`, `info` or `debug`.
     package var logLevel = "info"
     /// The daemon's nice value; 0 leaves it as it was started.
@@ -56,6 +57,12 @@ package struct MachineConfiguration: Sendable, Equatable {
 
     /// Image archives in it are imported when the daemon starts.
     package var imageDirectory: String { "\(dataDirectory)/images" }
+
+    /// Where the daemon and the runtime must be able to write.
+    package var writtenDirectories: [String] {
+        [dataDirectory, kubelet.podDirectory, kubelet.logDirectory, "/run"]
+            + [hasOwnContainerd ? "\(dataDirectory)/containerd" : "/var/lib/containerd"]
+    }
 
     /// Whether the node runs a containerd instance of its own, instead of the system's.
     package var hasOwnContainerd: Bool { containerRuntime.endpoint == Self.ownContainerdSocket }

@@ -12,7 +12,7 @@ import Objects
 import PKI
 
 /// `podmesh reset`: takes a node out of its cluster, and removes what it has set up. It can be
-/// repeated after a failure. The configuration, static Pod manifests and image archives stay.
+/// repeated after a failure. The configuration, static Pods, image archives and backups stay.
 package struct NodeReset: Sendable {
     private let configuration: MachineConfiguration
     private let say: @Sendable (String) -> Void

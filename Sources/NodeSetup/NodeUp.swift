@@ -13,7 +13,7 @@ package struct NodeUp: Sendable {
     private let say: @Sendable (String) -> Void
 
     package static let configurationPath: String = "/etc/podmesh/config.yaml"
-    static let kubeconfigPath: String = "/etc/podmesh/kubeconfig"
+    static let kubeconfigPath: String = InstalledKubeconfig.path
     /// A Raspberry Pi may import image archives for minutes.
     private static let readyTimeout: Span = .minutes(10)
 

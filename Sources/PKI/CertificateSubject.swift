@@ -28,9 +28,11 @@ package struct CertificateSubject: Sendable, Equatable {
 
     /// Reads the subject out of a client's certificate that nobody has verified: nil unless one of
     /// the authorities (in PEM) issued it, for a client with a name, and it is valid now.
-    package init?(der: [UInt8], issuedBy authorities: [String], at now: WallTime) {
+    /// Without `now`, its dates are not checked.
+    package init?(der: [UInt8], issuedBy authorities: [String], at now: WallTime?) {
         guard let certificate = try? Certificate(derEncoded: der),
-            certificate.notValidBefore <= now.date, now.date <= certificate.notValidAfter,
+            certificate.notValidBefore <= now?.date ?? .distantFuture,
+            now?.date ?? .distantPast <= certificate.notValidAfter,
             let usages = try? certificate.extensions.extendedKeyUsage,
             usages.contains(.clientAuth) || usages.contains(.any)
         else { return nil }

@@ -153,11 +153,13 @@ package struct ClusterAuthority: Sendable {
         _ subject: DistinguishedName, publicKey: Certificate.PublicKey,
         usages: [ExtendedKeyUsage.Usage], alternatives: [GeneralName],
         serial: Certificate.SerialNumber, at now: WallTime,
-        lifetime: TimeInterval = certificateLifetime, backdating: TimeInterval = clockTolerance
+        lifetime: TimeInterval = certificateLifetime, backdating: TimeInterval? = nil
     ) throws -> String {
+        // Valid from the CA's start, so that a clock that is ahead issues nothing for the future.
+        let start: Date = min(now.date - Self.clockTolerance, self.certificate.notValidBefore)
         let certificate = try Certificate(
             version: .v3, serialNumber: serial, publicKey: publicKey,
-            notValidBefore: now.date - backdating,
+            notValidBefore: backdating.map { now.date - $0 } ?? start,
             notValidAfter: min(now.date + lifetime, self.certificate.notValidAfter),
             issuer: self.certificate.subject, subject: subject,
             signatureAlgorithm: .ecdsaWithSHA256,

@@ -69,7 +69,10 @@ package final class PeerLinks {
                 guard gauge.admit(channel) else { return channel.close() }
                 return channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
-                    try pipeline.addHandler(NIOSSLServerHandler(context: trust.peerServer))
+                    try pipeline.addHandler(
+                        NIOSSLServerHandler(
+                            context: trust.peerServer, customVerificationCallback: trust.verifyPeer)
+                    )
                     try pipeline.addHandler(HandshakeTimer(MachineTrust.handshakeTimeout))
                     try pipeline.addHandler(InboundFrameHandler(trust: trust, receive: receive))
                 }

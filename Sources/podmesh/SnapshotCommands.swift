@@ -1,6 +1,7 @@
 import ArgumentParser
 import Base
 import ClusterAdmin
+import ClusterSetup
 import Disk
 import Foundation
 import HostSystem
@@ -15,7 +16,7 @@ struct SnapshotCommand: AsyncParsableCommand {
             saved, or with its passphrase, if it has one. See docs/guides/backup.md for the \
             recovery steps.
             """,
-        subcommands: [Save.self, Status.self, Restore.self])
+        subcommands: [Save.self, List.self, Status.self, Restore.self])
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -60,6 +61,21 @@ struct SnapshotCommand: AsyncParsableCommand {
                     """)
             }
             print(SnapshotText.text(summary, as: output))
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the scheduled snapshots on this node, oldest first.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Option(name: [.short, .long], help: "table or json.")
+        var output: OutputForm = .table
+
+        func run() async throws {
+            let list: BackupList = try BackupList(machine.read())
+            print(output == .json ? list.json : list.table)
         }
     }
 

@@ -1,5 +1,6 @@
 import Base
 import ClusterAdmin
+import ClusterSetup
 import ContainerRuntime
 import Disk
 import Foundation

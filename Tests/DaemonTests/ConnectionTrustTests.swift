@@ -32,6 +32,32 @@ import Testing
         #expect(!trust.accepts(certificate(3)))
     }
 
+    @Test func `only a member's last two certificates outlast their dates`() throws {
+        var cluster = try Identities()
+        var serials = [try #require(cluster.book.records[node]?.certified.serial)]
+        for _ in 1...2 {
+            var certified = cluster.certified(node)
+            certified.previousSerial = serials.last
+            try cluster.decide(.renew(certified), by: "c")
+            serials.append(certified.serial)
+        }
+        func accepted(_ book: IdentityBook, stored: IdentityBook? = nil) -> [Bool] {
+            let update = TrustUpdate(book, stored: stored, savedGeneration: 1)
+            var trust = ConnectionTrust<Int>(issuers: ["1"])
+            trust.currentSerials = update.currentSerials
+            _ = trust.revoke(upTo: update.revokedSerials)
+            return serials.map {
+                trust.acceptsAtAnyTime(PeerCertificate(issuer: "1", node: node, serial: $0))
+            }
+        }
+        let snapshot = cluster.book
+        #expect(accepted(snapshot) == [false, true, true])
+        #expect(accepted(IdentityBook()) == [false, false, false])
+        try cluster.decide(.remove(node, evenIfAlive: true), by: "a")
+        #expect(accepted(cluster.book) == [false, false, false])
+        #expect(accepted(snapshot, stored: cluster.book) == [false, false, false])
+    }
+
     @Test func `a name that is admitted again keeps its old certificates revoked`() throws {
         var cluster = try Identities()
         let serial: UInt64 = try #require(cluster.book.records[node]?.certified.serial)

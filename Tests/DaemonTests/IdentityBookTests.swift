@@ -279,15 +279,25 @@ struct RemovalTests {
         #expect(again.operations.isEmpty)
     }
 
-    @Test func `a removed name is forgotten a day after its certificates have expired`() throws {
+    @Test func `a removed name is forgotten only by a full book, after its expiry`() throws {
         var identities = try Identities()
-        identities.live.remove(Identities.name("c"))
-        try identities.decide(.remove(Identities.name("c"), evenIfAlive: false))
-        identities.wall = identities.wall + IdentityBook.certificateLifetime + .seconds(80_000)
+        try identities.decide(.remove(Identities.name("c"), evenIfAlive: true))
+        let expiry = identities.wall + IdentityBook.certificateLifetime
+        identities.wall = expiry + .seconds(90_000)
         try identities.decide(.advance)
-        #expect(identities.record("c") != nil)
-        identities.wall = identities.wall + .seconds(10_000)
-        try identities.decide(.advance)
-        #expect(identities.record("c") == nil)
+        var record = try #require(identities.record("c"))
+        record.barredUpTo = 0
+        for number in 3..<IdentityBook.recordsMax {
+            record.name = Identities.name("n\(10_000 + number)")
+            try identities.apply(
+                IdentityBook.Decision(operations: [
+                    .put(MachineRecord.key(of: record.name), record.document.bytes)
+                ]))
+        }
+        for (seconds, isKept) in [(80_000, true), (90_000, false)] as [(Int64, Bool)] {
+            identities.wall = expiry + .seconds(seconds)
+            try identities.decide(.advance)
+            #expect((identities.record("c") != nil) == isKept)
+        }
     }
 }

@@ -295,7 +295,7 @@ struct SealerTests {
         let cluster = Cluster()
         let (_, good) = cluster.certified("a")
         func isValid(_ certificate: GossipCertificate) -> Bool {
-            certificate.isValid(authorityKey: cluster.authority.publicKey, at: Self.now)
+            certificate.isSigned(by: cluster.authority.publicKey)
         }
         #expect(isValid(good))
         let encoded = good.encoded

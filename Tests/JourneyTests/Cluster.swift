@@ -24,6 +24,9 @@ struct Cluster: Sendable {
     /// The same, to lose their quorum.
     static let recovered = Cluster(
         of: 3, in: "recovered", networks: ["172.30.95"], option: "--installed")
+    /// The same, for the guides' procedures.
+    static let guided = Cluster(
+        of: 3, in: "guided", networks: ["172.30.102"], option: "--installed")
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.

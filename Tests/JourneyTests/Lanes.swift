@@ -11,7 +11,7 @@ actor Lanes {
     private static let first = [
         "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
-        "Recovery",
+        "Recovery", "Guides", "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = ["Dashboard", "Soak"]

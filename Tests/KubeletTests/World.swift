@@ -322,6 +322,7 @@ final class World {
         case .guardPods(let pods):
             guarded = pods
             for pod in pods { later(pod.end - now, .fence(uid: pod.uid)) }
+            later(.zero, .input(.podsGuarded(GuardResult(orders: pods))))
         case .mark(let text): marks.insert(text)
         }
     }

@@ -39,17 +39,37 @@ package struct GuardFile: Sendable {
     /// Takes the place of all orders before, at once.
     package func write(_ orders: [Order]) throws(ShellError) {
         let text = orders.map { "\($0.end.nanoseconds) \($0.path)\n" }.joined()
-        let file = try File(opening: "\(path).new", O_WRONLY | O_CREAT | O_TRUNC)
-        try file.write(Array(text.utf8))
-        try Folder.rename("\(path).new", to: path, calls: DiskCalls())
+        var bytes: [UInt8] = Array(text.utf8)
+        bytes += repeatElement(Self.newline, count: Self.blockBytes - bytes.count % Self.blockBytes)
+        do throws(ShellError) {
+            try File(opening: "\(path).new", O_WRONLY | O_CREAT | O_TRUNC).write(bytes)
+            try Folder.rename("\(path).new", to: path, calls: DiskCalls())
+        } catch {
+            guard overwrite(with: bytes) else { throw error }
+        }
+    }
+
+    /// The file is padded to a multiple of this, which holds the orders of some 200 Pods.
+    private static let blockBytes: Int = 16_384
+    private static let newline: UInt8 = UInt8(ascii: "\n")
+
+    /// Works on a full file system, in the space that the file has.
+    private func overwrite(with bytes: [UInt8]) -> Bool {
+        guard let file = try? File(opening: path, O_WRONLY), let size = try? file.size(),
+            size >= bytes.count, flock(file.descriptor, LOCK_EX | LOCK_NB) == 0
+        else { return false }
+        let padded: [UInt8] = bytes + repeatElement(Self.newline, count: size - bytes.count)
+        return (try? file.write(padded)) != nil
     }
 
     /// Nil when there is no file, or one that nobody wrote as a whole.
     package func read() -> [Order]? {
-        guard let bytes = try? File(opening: path, O_RDONLY).read() else { return nil }
+        guard let file = try? File(opening: path, O_RDONLY),
+            flock(file.descriptor, LOCK_SH | LOCK_NB) == 0, let bytes = try? file.read()
+        else { return nil }
         var orders: [Order] = []
-        for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") {
-            let words = line.split(separator: " ", maxSplits: 1)
+        for line in bytes.split(separator: Self.newline) {
+            let words = String(decoding: line, as: UTF8.self).split(separator: " ", maxSplits: 1)
             guard words.count == 2, let end = Int64(words[0]) else { return nil }
             orders.append(Order(end: Instant(nanoseconds: end), path: String(words[1])))
         }

@@ -36,27 +36,26 @@ package struct MountGuard {
         if hadMounts { try start() }
     }
 
-    package mutating func watch(_ mounts: [GuardedMount]) {
-        guard hadMounts || !mounts.isEmpty else { return }
-        hadMounts = !mounts.isEmpty
+    /// Returns why the watchdog does not go by these orders; nil when it does.
+    package mutating func watch(_ mounts: [GuardedMount]) -> String? {
+        guard hadMounts || !mounts.isEmpty else { return nil }
         do throws(ShellError) {
             try file.write(mounts.map { GuardFile.Order(end: $0.end, path: $0.path) })
-            guard startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true,
-                try file.lock() != nil
-            else { return }
-            try start()
+            hadMounts = !mounts.isEmpty
+            if startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true, try file.lock() != nil {
+                try start()
+            }
+            return nil
         } catch {
-            logger.error(
-                "watchdog not updated: it may reset this machine, or fail to",
-                metadata: ["error": "\(error)"])
+            return error.description
         }
     }
 
     private mutating func start() throws(ShellError) {
-        startedAt = .now
         let process: pid_t = try DetachedProcess.start(
             "/proc/self/exe", [GuardProcess.name, "guard", "--watchdog", device, file.path],
             environment: [])
+        startedAt = .now
         Thread.detachNewThread { [logger, device] in
             var status: Int32 = 0
             guard waitpid(process, &status, 0) == process, status != 0 else { return }

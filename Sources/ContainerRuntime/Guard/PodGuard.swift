@@ -31,21 +31,21 @@ package struct PodGuard {
         return ends
     }
 
-    package mutating func watch(_ pods: [GuardedPod]) {
+    package mutating func watch(_ pods: [GuardedPod]) -> GuardResult {
+        var written: [GuardedPod]?
         do throws(ShellError) {
             if !hasFolder { hasFolder = mkdir(GuardFile.folder, 0o755) == 0 || errno == EEXIST }
             try file.write(pods.map { GuardFile.Order(end: $0.end, path: $0.cgroup) })
-            guard !pods.isEmpty, startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true,
+            written = pods
+            if !pods.isEmpty, startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true,
                 try file.lock() != nil
-            else { return }
-            startedAt = .now
-            try start()
+            {
+                try start()
+                startedAt = .now
+            }
+            return GuardResult(orders: pods)
         } catch {
-            logger.error(
-                """
-                fencing guard not started: movable Pods will keep running if the daemon crashes
-                """,
-                metadata: ["error": "\(error)"])
+            return GuardResult(orders: written, problem: error.description)
         }
     }
 

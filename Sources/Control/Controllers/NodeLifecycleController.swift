@@ -23,7 +23,8 @@ package enum NodeLifecycleController: Controller {
         case .pods:
             guard let pod = state.pod(change.key), let name = state.node(of: pod),
                 let node = state.node(named: name),
-                state.effectiveTaints(of: node).contains(where: { $0.effect == "NoExecute" })
+                node.hasHostProblem
+                    || state.effectiveTaints(of: node).contains(where: { $0.effect == "NoExecute" })
             else { return [] }
             return [.node(name)]
         default: return []
@@ -38,6 +39,7 @@ package enum NodeLifecycleController: Controller {
         else { return .nothing }
         var result = Reconciliation()
         evict(from: node, in: state, context, &result)
+        evictUnstarted(from: node, in: state, &result)
         updateTaints(of: node, record, in: state, context, &result)
         updateStatus(of: node, record, in: state, context, &result)
         return result
@@ -147,6 +149,30 @@ package enum NodeLifecycleController: Controller {
 }
 
 extension NodeLifecycleController {
+    /// A node with a host problem keeps the Pods that run. Replicas that it has not started would
+    /// hold up their rollout, so they go if another node is Ready for their successors.
+    private static func evictUnstarted(
+        from node: NodeRecord, in state: ClusterState, _ result: inout Reconciliation
+    ) {
+        guard node.hasHostProblem, state.sortedNodes.contains(where: { $0.ready == "True" })
+        else { return }
+        let taints: [Taint] = state.wantedTaints(of: node)
+        for pod in state.pods(onNode: node.name)
+        where !pod.isRunning && state.isActive(pod) && state.mayOverlap(pod)
+            && state.record(pod.key)?.controller?.keepsReplicas == true
+            && Scheduler.untolerated(taints, by: pod.pod.tolerations)
+            && Pinning.obstacle(of: pod, in: state) == nil
+        {
+            result.propose(
+                .delete(pod.key, uid: pod.uid, gracePeriodSeconds: nil),
+                why: "its node cannot start it",
+                event: EventDraft(
+                    about: pod.key, uid: pod.uid, isWarning: true, reason: Node.hostProblemReason,
+                    message: "Node \(node.name) cannot start Pods, so this one is replaced",
+                    component: component))
+        }
+    }
+
     private static func evict(
         from node: NodeRecord, in state: ClusterState, _ context: ControlContext,
         _ result: inout Reconciliation

@@ -25,6 +25,8 @@ package struct PeerCertificate: Sendable {
 package struct ConnectionTrust<Connection: Sendable>: Sendable {
     private var issuers: Set<String>
     private var revokedSerials: [MachineName: UInt64] = [:]
+    /// See ``TrustUpdate/currentSerials``.
+    package var currentSerials: [MachineName: UInt64] = [:]
     private var open: [Ticket: (connection: Connection, certificate: PeerCertificate)] = [:]
     private var tickets: TicketCounter = TicketCounter()
 
@@ -35,6 +37,12 @@ package struct ConnectionTrust<Connection: Sendable>: Sendable {
         guard issuers.contains(certificate.issuer) else { return false }
         guard let node = certificate.node else { return true }
         return certificate.serial > revokedSerials[node] ?? 0
+    }
+
+    /// Whether a link between nodes accepts it although it has expired or is not valid yet.
+    package func acceptsAtAnyTime(_ certificate: PeerCertificate) -> Bool {
+        accepts(certificate)
+            && certificate.serial >= certificate.node.flatMap { currentSerials[$0] } ?? .max
     }
 
     /// Returns nil to reject the connection, otherwise the ticket for ``onClosed(_:)``.

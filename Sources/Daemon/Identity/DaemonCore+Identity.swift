@@ -1,3 +1,4 @@
+import APIServer
 import Base
 import Control
 import Gossip
@@ -17,6 +18,8 @@ struct IdentityUpkeep: Sendable {
     /// Writes of this machine's own that are under way.
     var isAcknowledging = false
     var isAdvancing = false
+    /// What the WAL said at the start; nil once the Store has been current.
+    var stored: IdentityBook?
 
     /// Certificates are dated by the calendar, by which nothing is scheduled, so they are looked
     /// at from time to time.
@@ -51,6 +54,10 @@ extension DaemonCore {
     package var isRemoved: Bool {
         identities.isRemoved(configuration.name)
             && identities.bars(configuration.name, serial: upkeep.installedSerial ?? 0)
+    }
+
+    package func trustUpdate(savedGeneration: UInt64) -> TrustUpdate {
+        TrustUpdate(identities, stored: upkeep.stored, savedGeneration: savedGeneration)
     }
 
     // MARK: What the Store says
@@ -98,6 +105,9 @@ extension DaemonCore {
     mutating func wakeUpkeep(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         guard let deadline = upkeep.deadline, deadline <= now else { return }
         upkeep.deadline = now + IdentityUpkeep.period
+        // An outdated Store would ask for a renewal that cannot succeed, and delay the real one.
+        guard api.hasBeenCurrent else { return }
+        if upkeep.stored.take() != nil { out.append(.trustChanged) }
         guard let keyring = identities.keyring, let own = identities.records[configuration.name],
             !own.isRemoved
         else { return }

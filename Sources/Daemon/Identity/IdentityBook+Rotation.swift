@@ -13,6 +13,8 @@ extension IdentityBook {
         case address
         /// The machine stopped before it had put its newest certificates into use.
         case lost
+        /// They were issued by a clock that was ahead of this one.
+        case clock
     }
 
     /// Nil when the machine's certificates are good for long enough.
@@ -20,6 +22,10 @@ extension IdentityBook {
         guard let record = records[name], !record.isRemoved, let issuing = keyring?.issuing
         else { return nil }
         if record.certified.authority != issuing.id { return .authority }
+        // A clock from before the CA is wrong itself, and would issue expired certificates.
+        if record.certified.issuedAt > wall + .minutes(60), wall >= issuing.createdAt {
+            return .clock
+        }
         let lifetime = record.certified.expiry - record.certified.issuedAt
         return record.certified.expiry - wall < lifetime / 3 ? .age : nil
     }
@@ -97,13 +103,13 @@ extension IdentityBook {
             preconditions: [unchanged(Keyring.key)], operations: [put(keyring)])
     }
 
-    /// A removed machine whose last certificate has expired needs to be barred no longer. A day
-    /// more is given to clocks that differ.
+    /// A removed machine whose last certificate has expired needs to be barred no longer. The
+    /// clock that says so may be wrong, so only a full book forgets one, the first to expire.
     private func forgettable(at wall: WallTime) -> Decision? {
-        let expired = names.first { name in
-            guard let record = records[name], record.isRemoved else { return false }
-            return record.certified.expiry + .seconds(86_400) < wall
-        }
+        guard records.count >= Self.recordsMax else { return nil }
+        let expired = names.compactMap { records[$0] }
+            .filter { $0.isRemoved && $0.certified.expiry + .seconds(86_400) < wall }
+            .min { $0.certified.expiry < $1.certified.expiry }?.name
         guard let expired else { return nil }
         let key = MachineRecord.key(of: expired)
         return Decision(preconditions: [unchanged(key)], operations: [.delete(key)])

@@ -57,6 +57,10 @@ package struct IdentityBook: Sendable {
 
     package func isRemoved(_ name: MachineName) -> Bool { records[name]?.isRemoved == true }
 
+    package var members: [MachineRecord] {
+        names.compactMap { records[$0] }.filter { !$0.isRemoved }
+    }
+
     /// The machines that were removed and did not come back.
     package var removed: Set<MachineName> { Set(names.filter(isRemoved)) }
 

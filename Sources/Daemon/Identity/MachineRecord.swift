@@ -25,6 +25,8 @@ package struct MachineRecord: Hashable, Sendable {
         package var authority: String
         package var issuedAt: WallTime
         package var expiry: WallTime
+        /// The serial in use at the renewal, which a node keeps if it crashes before the change.
+        package var previousSerial: UInt64?
 
         package init(serial: UInt64, authority: String, issuedAt: WallTime, expiry: WallTime) {
             self.serial = serial
@@ -68,6 +70,9 @@ extension MachineRecord {
             "barredUpTo": .integer(Int64(clamping: barredUpTo)),
         ]
         if let removedAt { document["removedAt"] = .integer(removedAt.seconds) }
+        if let previous = certified.previousSerial {
+            document["previousSerial"] = .integer(Int64(clamping: previous))
+        }
         return document
     }
 
@@ -91,6 +96,7 @@ extension MachineRecord {
             vaultKey: vaultKey)
         self.acknowledged = acknowledged
         self.barredUpTo = barredUpTo
+        certified.previousSerial = number("previousSerial")
         removedAt = document["removedAt"]?.integer.map { WallTime(seconds: $0) }
     }
 }

@@ -176,7 +176,8 @@ struct SmallCluster: Sendable {
         case .configureNetwork(let ticket, let podCIDR):
             runtime.podCIDR = IPv4Network(podCIDR)
             turns.append(.kubelet(.finished(ticket, .success(.done))))
-        case .podsEnded, .guardPods, .guardMounts, .mayStop, .podFenced, .mark: break
+        case .guardPods(let pods): turns.append(.kubelet(.podsGuarded(GuardResult(orders: pods))))
+        case .podsEnded, .guardMounts, .mayStop, .podFenced, .mark: break
         }
     }
 

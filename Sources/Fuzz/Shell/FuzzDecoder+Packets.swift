@@ -4,7 +4,7 @@ import Foundation
 import HostNetwork
 import SwiftProtobuf
 
-/// What the shell reads from its Ethernet segment and from containerd.
+/// What the shell reads from its Ethernet segment, from the kernel and from containerd.
 extension FuzzDecoder {
     static let arp: FuzzDecoder = FuzzDecoder(
         "arp", "ARP packets",
@@ -24,6 +24,17 @@ extension FuzzDecoder {
             else { return .broken("the response does not match the request") }
             return response.response(from: hardware) == nil
                 ? .accepted : .broken("two nodes would respond to each other for ever")
+        })
+
+    static let netlink: FuzzDecoder = FuzzDecoder(
+        "netlink", "the kernel's notifications about routes and nftables",
+        seeds: {
+            let header: [UInt8] = [28, 0, 0, 0, 2, 10] + repeatElement(0, count: 14)
+            return [header + [8, 0, 1, 0] + "nat\0".utf8]
+        },
+        check: { bytes in
+            var decoder: NetlinkDecoder = NetlinkDecoder()
+            return decoder.decode(bytes[...]).isEmpty ? .refused : .accepted
         })
 
     static let wireMessage: FuzzDecoder = FuzzDecoder(

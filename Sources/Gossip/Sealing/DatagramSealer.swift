@@ -50,6 +50,8 @@ package struct DatagramSealer: Sendable {
     private var namesByKeyID: [UInt64: MachineName] = [:]
     /// Certificates of these names with at most this serial are refused.
     private var revokedSerials: [MachineName: UInt64] = [:]
+    /// Certificates of these names with at least this serial do not expire.
+    private var currentSerials: [MachineName: UInt64] = [:]
     private var introductionSecond: Int64 = 0
     private var introductionsInSecond = 0
     package private(set) var counters = SealerCounters()
@@ -95,9 +97,8 @@ package struct DatagramSealer: Sendable {
         let id = GossipIdentity.keyID(of: certificate.publicKey)
         guard certificate.serial > max(revokedSerials[name] ?? 0, known.first?.serial ?? 0),
             namesByKeyID[id] == nil, namesByKeyID.count < GossipLimits.peerKeysMax,
-            let authority = authorityKeys.first(where: {
-                certificate.isValid(authorityKey: $0, at: now)
-            })
+            isInForce(certificate, at: now),
+            let authority = authorityKeys.first(where: certificate.isSigned)
         else {
             counters.badCertificate += 1
             return false
@@ -115,6 +116,19 @@ package struct DatagramSealer: Sendable {
     package mutating func revoke(_ name: MachineName, upTo serial: UInt64) {
         revokedSerials[name] = max(revokedSerials[name] ?? 0, serial)
         removeKeys(of: name) { $0.serial <= serial }
+    }
+
+    /// Replaces all revocations, and which certificates outlast their expiry.
+    package mutating func setSerials(
+        revoked: [MachineName: UInt64], current: [MachineName: UInt64]
+    ) {
+        (revokedSerials, currentSerials) = ([:], current)
+        for (name, serial) in revoked { revoke(name, upTo: serial) }
+    }
+
+    private func isInForce(_ certificate: GossipCertificate, at now: WallTime) -> Bool {
+        now.seconds < certificate.expiry
+            || certificate.serial >= currentSerials[certificate.name] ?? .max
     }
 
     /// From now on these authorities certify machines; what others certified opens no more.
@@ -256,7 +270,7 @@ package struct DatagramSealer: Sendable {
         guard let name = senderName(of: envelope, at: now), var peer = peers[name],
             let index = peer.keys.firstIndex(where: { $0.id == envelope.head.sender })
         else { return nil }
-        guard now.seconds < peer.keys[index].certificate.expiry else {
+        guard isInForce(peer.keys[index].certificate, at: now) else {
             counters.badCertificate += 1
             return nil
         }

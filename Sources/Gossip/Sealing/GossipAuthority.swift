@@ -39,9 +39,8 @@ package struct GossipAuthority: Sendable {
 }
 
 extension GossipCertificate {
-    /// True when the authority with this public key signed it and its time is not over.
-    package func isValid(authorityKey: [UInt8], at now: WallTime) -> Bool {
-        now.seconds < expiry && publicKey.count == Self.publicKeyBytes
+    package func isSigned(by authorityKey: [UInt8]) -> Bool {
+        publicKey.count == Self.publicKeyBytes
             && Sodium.verify(signature, of: signedBytes, publicKey: authorityKey)
     }
 }

@@ -57,9 +57,29 @@ package final class MachineTrust: Sendable {
         for channel in rejected { channel.close(promise: nil) }
     }
 
-    /// From now on certificates of these machines with at most these serials are refused.
-    package func bar(_ serials: [MachineName: UInt64]) {
-        let rejected: [any Channel] = state.withLockedValue { $0.connections.revoke(upTo: serials) }
+    /// Verifies the other end of a link between nodes, in place of TLS's own check of its dates.
+    package func verifyPeer(
+        _ chain: [NIOSSLCertificate], _ promise: EventLoopPromise<NIOSSLVerificationResult>
+    ) {
+        let isAccepted: Bool = (try? chain.first?.toDERBytes()).map(acceptsPeer) ?? false
+        promise.succeed(isAccepted ? .certificateVerified : .failed)
+    }
+
+    private func acceptsPeer(_ der: [UInt8]) -> Bool {
+        let authorities: [String] = state.withLockedValue { $0.authorityPEMs }
+        if CertificateSubject(der: der, issuedBy: authorities, at: .now) != nil { return true }
+        guard let subject = CertificateSubject(der: der, issuedBy: authorities, at: nil) else {
+            return false
+        }
+        return state.withLockedValue { $0.connections.acceptsAtAnyTime(PeerCertificate(subject)) }
+    }
+
+    /// Takes those of a ``TrustUpdate``.
+    package func setSerials(revoked: [MachineName: UInt64], current: [MachineName: UInt64]) {
+        let rejected: [any Channel] = state.withLockedValue {
+            $0.connections.currentSerials = current
+            return $0.connections.revoke(upTo: revoked)
+        }
         for channel in rejected { channel.close(promise: nil) }
     }
 

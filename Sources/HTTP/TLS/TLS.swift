@@ -79,7 +79,9 @@ extension MachineTrust {
     /// switched off.
     package func secure(_ channel: any Channel, to machine: MachineName) throws {
         let pipeline = channel.pipeline.syncOperations
-        try pipeline.addHandler(NIOSSLClientHandler(context: peerClient, serverHostname: nil))
+        try pipeline.addHandler(
+            NIOSSLClientHandler(
+                context: peerClient, serverHostname: nil, customVerificationCallback: verifyPeer))
         try pipeline.addHandler(HandshakeTimer(Self.handshakeTimeout))
         try pipeline.addHandler(PeerIdentityHandler(expected: machine, trust: self))
     }

@@ -31,9 +31,15 @@ final class DNSRedirect: Sendable {
 
     static func remove() throws(ShellError) { try Nftables.run(DNSRedirectScript.removal) }
 
+    func restoreIfMissing() {
+        queue.async { [self] in
+            if loaded != nil, !Nftables.has(table: DNSRedirectScript.table) { loaded = nil }
+            load()
+        }
+    }
+
     private func restore() {
-        if loaded != nil, !Nftables.has(table: DNSRedirectScript.table) { loaded = nil }
-        load()
+        restoreIfMissing()
         queue.asyncAfter(deadline: .now() + Self.restorePeriod) { self.restore() }
     }
 

@@ -59,6 +59,8 @@ package final class NodeDNS: Sendable {
             var script: DNSRedirectScript = DNSRedirectScript(
                 address: configuration.address, port: port, podCIDR: configuration.network.podCIDR)
             script.nodes = nodes
+            script.formerAddresses =
+                FormerNetwork.recorded?.addresses.compactMap { IPv4Address($0) } ?? []
             state.redirect = DNSRedirect(
                 script, servesOthers: configuration.dns.port == 53, logger: logger)
         }
@@ -74,6 +76,8 @@ package final class NodeDNS: Sendable {
             state.redirect?.setNodes(nodes)
         }
     }
+
+    package func restoreRules() { state.withLockedValue { $0.redirect }?.restoreIfMissing() }
 
     /// Responds to the queries in flight, and leaves the sockets to the next daemon.
     package func handOver() async {

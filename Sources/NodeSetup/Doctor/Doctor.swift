@@ -1,8 +1,11 @@
+import ClusterSetup
 import ContainerRuntime
-import Glibc
+import DaemonProcess
+import Foundation
 import HostNetwork
 import HostSystem
 package import NodeConfiguration
+import PKI
 
 /// Checks whether a machine can be a node. It changes nothing.
 package struct Doctor: Sendable {
@@ -32,16 +35,45 @@ package struct Doctor: Sendable {
             ("apparmor", await appArmor()), ("network", network), ("nftables", nftables),
             ("firewall", firewall(hasPeers: server != nil || members?.isEmpty == false)),
             ("ports", members == nil ? ports : []), ("clock", clock + peers.clock),
-            ("peers", peers.reach),
+            ("peers", peers.reach), ("disk", disk),
         ])
         if includingNode, members != nil {
+            await addDaemonProblems(to: &report)
             let reason: String? = await NodeReadiness.obstacle(of: configuration)
             let problem: HostProblem? = reason.map {
                 HostProblem("not Ready: \($0)", fix: NodeServices.logHint)
             }
             report.checks.append(("node", problem.map { [$0] } ?? []))
+        } else if includingNode,
+            IdentityDirectory(dataDirectory: configuration.dataDirectory).exists
+        {
+            let problem: HostProblem = HostProblem(
+                "the daemon is not running", fix: NodeServices.logHint, isError: false)
+            report.checks.append(("node", [problem]))
         }
         return report
+    }
+
+    private var disk: [HostProblem] {
+        // No error: `podmesh up` must start the daemon, which evicts Pods and removes images.
+        FileSystemHealth.readOnly(configuration.writtenDirectories)
+            + FileSystemHealth.full(configuration.writtenDirectories).map {
+                HostProblem($0.message, fix: $0.fix, isError: false)
+            }
+    }
+
+    private func addDaemonProblems(to report: inout DoctorReport) async {
+        let client: AdministrationClient = AdministrationClient(configuration: configuration)
+        guard let bytes = try? await client.get(ClusterRoutes.problemsPath),
+            let found = try? JSONDecoder().decode([String: [HostProblem]].self, from: Data(bytes))
+        else { return }
+        for (name, problems) in found.sorted(by: { $0.key < $1.key }) {
+            if let index = report.checks.firstIndex(where: { $0.name == name }) {
+                report.checks[index].problems += problems
+            } else {
+                report.checks.append((name, problems))
+            }
+        }
     }
 
     private var programs: [HostProblem] {

@@ -14,6 +14,8 @@ package struct DNSRedirectScript: Sendable, Equatable {
     private let port: Int
     private let podCIDR: String
     package var nodes: Set<IPv4Address> = []
+    /// Of this node. Pods that were started then have them in their `resolv.conf`.
+    package var formerAddresses: [IPv4Address] = []
 
     package static let table: String = "ip podmesh-dns"
     /// Declaring the table first makes its deletion succeed where there is none.
@@ -38,6 +40,10 @@ package struct DNSRedirectScript: Sendable, Equatable {
         // Only the first translation of a connection counts, so one that changes nothing keeps
         // those of hostPorts and Services (priority -100) away.
         let keep: String = "\(query) ip saddr @clients dnat to \(address)"
+        let moved: [String] = formerAddresses.filter { $0.description != address }.map {
+            "; ip saddr \(podCIDR) ip daddr \($0) meta l4proto { tcp, udp } th dport 53 "
+                + "dnat to \(address)"
+        }
         return """
             table \(Self.table) {
               set clients { type ipv4_addr; flags interval; auto-merge; }
@@ -48,7 +54,7 @@ package struct DNSRedirectScript: Sendable, Equatable {
             table \(Self.table) {
               chain prerouting {
                 type nat hook prerouting priority -110; policy accept;
-                \(keep)
+                \(keep)\(moved.joined())
               }
               chain output {
                 type nat hook output priority -110; policy accept;

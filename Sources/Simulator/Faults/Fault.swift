@@ -36,7 +36,7 @@ package enum Fault: Sendable, Hashable {
     case delay(MachineSelector, by: Span, for: Span)
     /// The machine's syncs take until then.
     case stallDisk(MachineSelector, for: Span)
-    /// Writes fail; then there is room again, and the daemon is started anew.
+    /// Writes fail for a while, as on a disk that is full, read-only or failing.
     case fillDisk(MachineSelector, for: Span)
     /// A bit of a file at rest turns while the machine is off. The daemon must refuse to start;
     /// then the machine joins as another one, as the manual says.
@@ -48,6 +48,13 @@ package enum Fault: Sendable, Hashable {
     case loseSynced(MachineSelector, downFor: Span)
     /// The calendar jumps.
     case jumpClock(MachineSelector, by: Span)
+    /// The wall clock is off by so much, and is then corrected.
+    case wrongClock(MachineSelector, by: Span, for: Span)
+    /// All nodes are off while their certificates age.
+    case longPowerOff(days: Int64)
+    case stallAllDisks(for: Span)
+    /// The fencing guard gets no new orders.
+    case failGuard(MachineSelector, for: Span)
     /// A new machine joins.
     case join
     /// An orderly stop with goodbye, and a start; for good when `downFor` is nil.
@@ -69,6 +76,8 @@ package enum Fault: Sendable, Hashable {
     case flapAgain(Int, times: Int, period: Span, isCut: Bool)
     case undelay(Int)
     case freeDisk(Int)
+    case repairGuard(Int)
+    case stepClock(Int, by: Span)
     case replace(Int)
     case loseSyncedOf(Int, downFor: Span, triesLeft: Int)
     case endGoodbye(Int, life: Int)

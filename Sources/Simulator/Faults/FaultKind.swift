@@ -23,10 +23,12 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case bitFlip = "bit flip refused"
     case fullDisk = "full disk"
     case diskStall = "disk stall"
+    case guardFailure = "guard write failed"
     // Clocks.
     case clockDrift = "clock drift"
     case clockSkew = "calendar wrong"
     case clockJump = "calendar jump"
+    case longPowerOff = "long power-off"
     // Membership.
     case join, leave
     case orderlyRestart = "orderly restart"

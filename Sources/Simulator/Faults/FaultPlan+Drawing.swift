@@ -85,7 +85,7 @@ extension FaultPlan {
         let faults: [Fault] = [
             .isolate(target, for: span), .deafen(target, for: span),
             .cutPath(.leader, target, for: span), .endDaemon(target, downFor: span),
-            .pause(target, for: span),
+            .pause(target, for: span), .stallDisk(target, for: span), .fillDisk(target, for: span),
         ]
         return (span, faults[random.below(faults.count)])
     }
@@ -162,6 +162,14 @@ extension FaultPlan {
         { .loseDisk(target(&$0), downFor: short(&$0)) },
         { .loseSynced(target(&$0), downFor: short(&$0)) },
         { .jumpClock(target(&$0), by: jump(&$0)) },
+        {
+            .wrongClock(
+                target(&$0), by: .seconds(Int64($0.below(1_600) - 800) * 86_400),
+                for: short(&$0) * 4)
+        },
+        { .longPowerOff(days: Int64(100 + $0.below(700))) },
+        { .stallAllDisks(for: short(&$0) * 4) },
+        { .failGuard(target(&$0), for: short(&$0) * 4) },
         { _ in .join },
         { .leave(target(&$0), downFor: $0.chance(0.6) ? short(&$0) : nil) },
         { .remove(target(&$0)) },

@@ -158,7 +158,8 @@ struct PreparedCluster {
         case .configureNetwork(let ticket, let podCIDR):
             node.runtime.podCIDR = IPv4Network(podCIDR)
             return [.finished(ticket, .success(.done))]
-        case .podsEnded, .guardPods, .guardMounts, .mayStop, .podFenced, .mark: return []
+        case .guardPods(let pods): return [.podsGuarded(GuardResult(orders: pods))]
+        case .podsEnded, .guardMounts, .mayStop, .podFenced, .mark: return []
         }
     }
 

@@ -58,9 +58,9 @@ struct VirtualDisk {
     private var writing: [Batch] = []
     /// How many records the last start found, or the last replacement of the log wrote.
     private var recordsAtStart = 0
-    /// There is no room.
+    /// There is no room, or the device fails. Any prefix of a failed write may be on the disk.
     var isFull = false
-    /// A write failed: the log takes nothing more until it is opened again by a new process.
+    /// A write failed: the log takes nothing more until it is replaced, or opened again.
     private(set) var hasFailed = false
     /// Syncs end no sooner.
     var stalledUntil = Instant.zero
@@ -76,7 +76,8 @@ struct VirtualDisk {
 
     /// Takes a batch; true when the disk was idle and a sync begins.
     mutating func persist(_ persist: RaftPersist, records: [[UInt8]]) -> Bool {
-        guard !hasFailed else { return false }
+        guard !hasFailed || persist.checkpoint != nil else { return false }
+        hasFailed = false
         waiting.append(
             Batch(
                 persistence: persist.persistence, records: records,
@@ -87,7 +88,7 @@ struct VirtualDisk {
     }
 
     /// The sync is over: what is durable now, and whether the next one begins. On a full disk
-    /// nothing is, and nothing will be.
+    /// nothing is.
     mutating func finishSync(
         _ random: inout Random
     ) -> (durable: [RaftPersistence], isBusy: Bool) {

@@ -34,6 +34,7 @@ final class VirtualMachine {
     /// The operator does not power it off after its removal.
     var outlivesRemoval: Bool = false
     var certificateSerial: UInt64 = 1
+    var certificateExpiry: WallTime = VirtualClock.epoch + IdentityBook.certificateLifetime
     var trust: VirtualTrust = VirtualTrust()
     var front: VirtualFront = VirtualFront()
     var storageKeys: VirtualStorageKeys = VirtualStorageKeys()
@@ -56,6 +57,7 @@ final class VirtualMachine {
     /// with the power.
     var guarded: [GuardedPod] = []
     var guardArmedAt: Instant?
+    var hasGuardFailed: Bool = false
     /// Its daemon has taken `api.virtualAddress`.
     var holdsVirtualAddress = false
     /// The LoadBalancer addresses that it answers ARP for.

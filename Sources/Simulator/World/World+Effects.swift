@@ -193,9 +193,10 @@ extension World {
         guard let issuing = machine.core?.identities.keyring?.issuing else { return }
         let wall = machine.clock.wall(at: now)
         let serial = machine.core?.identities.nextSerial(of: machine.name, at: wall) ?? 1
-        let certified = MachineRecord.Certified(
+        var certified = MachineRecord.Certified(
             serial: serial, authority: issuing.id, issuedAt: wall,
             expiry: wall + IdentityBook.certificateLifetime)
+        certified.previousSerial = machine.certificateSerial
         let ticket = Ticket(serial)
         queue.add(
             .input(

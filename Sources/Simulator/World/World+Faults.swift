@@ -64,6 +64,7 @@ extension World {
         case .stallDisk, .fillDisk, .flipBit, .loseDisk, .loseSynced, .join, .leave, .remove,
             .rotate:
             hitDiskOrMembers(fault)
+        case .wrongClock, .longPowerOff, .stallAllDisks, .failGuard: hitHost(fault)
         default: end(fault)
         }
     }
@@ -101,8 +102,7 @@ extension World {
             schedule(.hasten(number), after: span)
         case .jumpClock(let selector, let span):
             guard let number = target(selector, .clockJump) else { return }
-            machines[number].clock.jump(by: span)
-            machines[number].wallToldAt = nil
+            stepClock(of: machines[number], by: span)
         case .endContainer(let exitCode): endSomeContainer(exitCode)
         default: return
         }
@@ -198,7 +198,9 @@ extension World {
                 .flapAgain(number, times: times - 1, period: period, isCut: !isCut),
                 after: period)
         case .undelay(let number): network.delay(number, by: .zero)
-        case .freeDisk(let number): freeDisk(machines[number])
+        case .freeDisk(let number): machines[number].disk.isFull = false
+        case .repairGuard(let number): machines[number].hasGuardFailed = false
+        case .stepClock(let number, let span): stepClock(of: machines[number], by: span)
         case .replace(let number): replace(number)
         case .loseSyncedOf(let number, let span, let left):
             loseSynced(number, downFor: span, triesLeft: left)
@@ -210,17 +212,8 @@ extension World {
         }
     }
 
-    /// There is room again; a daemon whose log failed is started anew, as the manual says.
-    private func freeDisk(_ machine: VirtualMachine) {
-        guard machine.disk.isFull else { return }
-        machine.disk.isFull = false
-        guard machine.disk.hasFailed else { return }
-        endDaemon(machine.number)
-        startDaemon(machine)
-    }
-
     /// Which running machine a fault hits; nil when there is none.
-    private func target(
+    func target(
         _ selector: MachineSelector, _ kind: FaultKind?, _ words: String? = nil
     ) -> Int? {
         guard let number = resolve(selector), machines[number].isRunning else { return nil }
@@ -269,7 +262,7 @@ extension World {
             network.delay(machine.number, by: .zero)
             resume(machine.number)
             heal(machine.number)
-            freeDisk(machine)
+            (machine.disk.isFull, machine.hasGuardFailed) = (false, false)
             if machine.isLost { continue }
             boot(machine.number)
             startDaemon(machine)

@@ -6,6 +6,13 @@ import Kubelet
 /// over, whether the daemon runs, is stopped, or is gone.
 extension World {
     func guardPods(_ pods: [GuardedPod], on machine: VirtualMachine) {
+        let result: GuardResult =
+            machine.hasGuardFailed
+            ? GuardResult(orders: nil, problem: "read-only file system") : GuardResult(orders: pods)
+        queue.add(
+            .input(machine: machine.number, life: machine.life, .kubelet(.podsGuarded(result))),
+            at: now)
+        guard !machine.hasGuardFailed else { return coverage.note(.guardFailure) }
         machine.guarded = pods
         armGuard(of: machine)
     }

@@ -106,9 +106,8 @@ extension World {
     /// A machine has answered; what it refused is asked for again.
     func onIdentityAnswered(_ ticket: Ticket, _ error: StatusError?, on node: VirtualMachine) {
         guard let task = identityTasks.removeValue(forKey: ticket) else {
-            // The node's own renewal, whose ticket is the new serial.
+            // The node's own renewal.
             guard error == nil else { return }
-            node.certificateSerial = ticket.number
             return rotateStorageKey(of: node.number)
         }
         // That a rotation is under way, or none, is what the operator wants to hear.

@@ -16,8 +16,16 @@ struct VirtualTrust {
 extension World {
     /// Performs a ``TrustUpdate``, as the shell does at its start and on `.trustChanged`.
     func updateTrust(of node: VirtualMachine) {
-        guard let book = node.core?.inspect({ $0.identities }) else { return }
-        let update = TrustUpdate(book, savedGeneration: 0)
+        guard let update = node.core?.inspect({ $0.trustUpdate(savedGeneration: 0) }) else {
+            return
+        }
+        // A renewal is in use once the node has applied it.
+        if let own = node.core?.inspect({ $0.identities }).records[node.name]?.certified,
+            own.serial > node.certificateSerial
+        {
+            (node.certificateSerial, node.certificateExpiry) = (own.serial, own.expiry)
+        }
+        node.trust.table.currentSerials = update.currentSerials
         for name in update.removedNodes {
             if let peer = numbers[name] { network.breakLink(node.number, peer) }
         }
@@ -29,6 +37,7 @@ extension World {
 
     /// Every datagram is checked.
     func acceptsDatagram(from sender: VirtualMachine, at node: VirtualMachine) -> Bool {
+        guard isInForce(sender, at: node) else { return false }
         // No other certificate is ever revoked, and datagrams are most of a long run.
         guard sender.isRemovalAsked else { return true }
         guard node.trust.table.accepts(sender.certificate) else { return false }
@@ -42,6 +51,7 @@ extension World {
             if let broken = node.trust.links.removeValue(forKey: sender.number) {
                 node.trust.table.onClosed(broken.ticket)
             }
+            guard isInForce(sender, at: node) else { return false }
             guard let ticket = node.trust.table.admit(sender.number, sender.certificate) else {
                 return false
             }
@@ -49,6 +59,11 @@ extension World {
         }
         checkNotRemoved(sender, at: node)
         return true
+    }
+
+    private func isInForce(_ sender: VirtualMachine, at node: VirtualMachine) -> Bool {
+        node.clock.wall(at: now) < sender.certificateExpiry
+            || node.trust.table.acceptsAtAnyTime(sender.certificate)
     }
 
     /// The invariant: once a node has applied a removal, it accepts nothing from the removed node.

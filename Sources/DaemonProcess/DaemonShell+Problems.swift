@@ -1,0 +1,79 @@
+import Base
+import Daemon
+import HostNetwork
+import HostSystem
+import Kubelet
+import NIOConcurrencyHelpers
+import PKI
+import Raft
+
+/// What is wrong with the running daemon. Each problem goes away with its cause.
+extension DaemonShell {
+    /// By the name of the check in `podmesh doctor`.
+    var problems: [String: [HostProblem]] {
+        [
+            "disk": diskProblems, "fencing": fencingProblems, "certificates": certificateProblems,
+            "quorum": quorumProblems, "backup": backups.withLockedValue { $0.problems },
+            "nftables": network.problems,
+        ]
+    }
+
+    /// Those with which the node should get no new Pods.
+    var readinessProblems: [HostProblem] { diskProblems + fencingProblems + network.problems }
+
+    private var diskProblems: [HostProblem] {
+        if core.raft.hasDiskFailed {
+            let cause: ShellError.Code? = walError.withLockedValue { $0?.code }
+            return [
+                HostProblem(
+                    "cannot write the WAL: \(cause?.rawValue ?? "its compaction fails")",
+                    fix: "free space or repair the disk; the daemon retries by itself")
+            ]
+        }
+        guard core.raft.diskDelay(at: .now) > .seconds(3) else { return [] }
+        return [HostProblem("the disk of the WAL is stalled", fix: "see dmesg and the disk's load")]
+    }
+
+    private var fencingProblems: [HostProblem] {
+        guard let cause = core.kubelet.guardProblem else { return [] }
+        return [
+            HostProblem(
+                "cannot update the fencing guard, so movable StatefulSet Pods do not start and "
+                    + "may be stopped: \(cause)", fix: "make /run/podmesh writable")
+        ]
+    }
+
+    private var quorumProblems: [HostProblem] {
+        guard core.raft.leader == nil else { return [] }
+        let voters: String = core.raft.membership.voters.map(\.text).joined(separator: ", ")
+        return [
+            HostProblem(
+                "this node knows no leader",
+                fix: "run \"podmesh doctor\" on the voters (\(voters)); if most are lost for good, "
+                    + "run \"podmesh recover\"")
+        ]
+    }
+
+    private var certificateProblems: [HostProblem] {
+        let now: WallTime = .now
+        var problems: [HostProblem] = []
+        if let own = CertificateValidity(pem: identity.certificatePEM), !own.includes(now) {
+            problems.append(
+                HostProblem(
+                    "the node's certificate is valid from \(own.notBefore.rfc3339) to "
+                        + "\(own.notAfter.rfc3339), but the clock says \(now.rfc3339)",
+                    fix: "correct the clock if it is wrong; renewal is automatic with a quorum"))
+        }
+        if let pem = identity.authorities.last?.certificatePEM,
+            let authority = CertificateValidity(pem: pem),
+            !authority.includes(now) || !authority.includes(now + IdentityBook.certificateLifetime)
+        {
+            problems.append(
+                HostProblem(
+                    "the cluster CA is valid only from \(authority.notBefore.rfc3339) to "
+                        + authority.notAfter.rfc3339,
+                    fix: "if the clock is right, run \"podmesh keyring rotate\"", isError: false))
+        }
+        return problems
+    }
+}
