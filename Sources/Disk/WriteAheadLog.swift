@@ -109,12 +109,20 @@ package final class WriteAheadLog {
 
     /// The segment before is full; no frame goes into the new one before the marker names it.
     private func begin(isBase: Bool, _ records: [[UInt8]]) throws(ShellError) {
-        // A disk that was full may have little room.
-        let wanted: Int = failure == nil ? endOffset * 2 : 0
-        let made = try Self.make(
-            number: segment.number + 1, previousSalt: isBase ? 0 : segment.salt, isBase: isBase,
-            records, min(segmentBytesMax, max(Self.segmentBytesMin, wanted)), keys,
-            in: directory, calls: calls)
+        func make(_ bytes: Int) throws(ShellError) -> (segment: LogSegment, file: File, size: Int) {
+            try Self.make(
+                number: segment.number + 1, previousSalt: isBase ? 0 : segment.salt, isBase: isBase,
+                records, min(segmentBytesMax, max(Self.segmentBytesMin, bytes)), keys,
+                in: directory, calls: calls)
+        }
+        let made: (segment: LogSegment, file: File, size: Int)
+        do throws(ShellError) {
+            made = try make(endOffset * 2)
+        } catch {
+            // A nearly full disk may have room for the smallest segment.
+            guard error.code == .noSpace else { throw error }
+            made = try make(0)
+        }
         segment = made.segment
         writer = FrameWriter(made.file, end: made.size, allocated: segment.allocated)
         try LogMarker(number: segment.number, salt: segment.salt, offset: endOffset)

@@ -12,8 +12,10 @@ extension MachineConfiguration {
         package var copyCommand: String = ""
     }
 
+    package var defaultBackupDirectory: String { "\(dataDirectory)/backups" }
+
     package var backupDirectory: String {
-        backup.directory.isEmpty ? "\(dataDirectory)/backups" : backup.directory
+        backup.directory.isEmpty ? defaultBackupDirectory : backup.directory
     }
 
     mutating func readBackup(_ reader: ConfigurationReader) throws(ConfigurationError) {

@@ -12,7 +12,7 @@ import Objects
 import PKI
 
 /// `podmesh reset`: takes a node out of its cluster, and removes what it has set up. It can be
-/// repeated after a failure. The configuration, static Pods, image archives and backups stay.
+/// repeated after a failure. The configuration, static Pod manifests and image archives stay.
 package struct NodeReset: Sendable {
     private let configuration: MachineConfiguration
     private let say: @Sendable (String) -> Void
@@ -51,6 +51,7 @@ package struct NodeReset: Sendable {
         for path in leftovers { try FileTree.remove(path) }
         if deletingVolumes {
             try LocalVolumeDirectories(dataDirectory: configuration.dataDirectory).removeVolumes()
+            try FileTree.remove(configuration.defaultBackupDirectory)
         }
         // What the daemon was starting when it stopped is unknown to containerd.
         ForgottenShims(of: configuration.containerRuntime.endpoint).end()

@@ -99,7 +99,7 @@ struct ResetCommand: AsyncParsableCommand {
     @Flag(help: "Do not ask for confirmation.")
     var yes: Bool = false
 
-    @Flag(help: "Also delete the data of local PersistentVolumes.")
+    @Flag(help: "Also delete local PersistentVolumes and the backups in the data directory.")
     var deleteVolumes: Bool = false
 
     @Flag(help: "Go on if the node cannot leave its cluster.")
@@ -109,7 +109,7 @@ struct ResetCommand: AsyncParsableCommand {
         try requireRoot()
         let configuration: MachineConfiguration = try machine.read()
         if !yes {
-            let volumes: String = deleteVolumes ? ", and deletes all volume data on it" : ""
+            let volumes: String = deleteVolumes ? ", and deletes its volumes and backups" : ""
             remark(
                 "This removes \(configuration.name) from its cluster and kills its Pods\(volumes). "
                     + "On the last node it deletes the cluster.\n")

@@ -21,6 +21,18 @@ import Testing
         return (5, 5)
     }
 
+    @Test func `a nearly full disk gets a smaller segment`() throws {
+        let folder = try DiskFolder()
+        var calls = DiskCalls()
+        calls.allocate = { $1 > 4 << 20 ? ENOSPC : DiskCalls().allocate($0, $1) }
+        let (log, _) = try WriteAheadLog.open(
+            directory: folder.path, segmentBytesMax: 64 << 20, calls: calls)
+        try log.replace(with: [Array(repeating: 1, count: 5 << 20)])
+        log.append([record(2)])
+        try log.sync()
+        #expect(try WriteAheadLog.open(directory: folder.path).records.last == record(2))
+    }
+
     @Test(arguments: [ENOSPC, EIO])
     func `no cut loses an acknowledged record, and a replacement ends the failure`(_ error: Int32)
         throws

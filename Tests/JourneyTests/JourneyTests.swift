@@ -44,6 +44,8 @@ struct RunningCluster: SuiteTrait, TestScoping {
         // What cannot be seen while the machines run would not be missed afterwards.
         #expect(!before.processes.isEmpty && !before.controlGroups.isEmpty)
         #expect(before.interfaces.count == 1 + cluster.names.count && !before.files.isEmpty)
+        // A killed process stays listed until its parent has reaped it.
+        _ = try? await eventually(within: .seconds(5), "") { try Leftovers(of: cluster).isEmpty }
         let after = try Leftovers(of: cluster)
         #expect(after.isEmpty, "down left \(after)")
         try result.get()

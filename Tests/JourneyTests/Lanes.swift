@@ -14,7 +14,7 @@ actor Lanes {
         "Recovery", "Guides", "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
-    private static let alone = ["Dashboard", "Soak"]
+    private static let alone = ["Dashboard", "Mesh", "Soak"]
 
     private var free = Array(0..<max(1, count))
     private var waiting: [String] = []

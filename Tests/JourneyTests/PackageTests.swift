@@ -159,7 +159,9 @@ extension JourneyTests {
             try await cluster.waitUntilAllReady()
         }
 
-        @Test func `reset asks, leaves the cluster, and keeps only volume data`() async throws {
+        @Test func `reset asks, leaves the cluster, and keeps only volumes and backups`()
+            async throws
+        {
             defer { try? FileManager.default.removeItem(atPath: Self.unpacked) }
             // Of two nodes, only the leader votes, so it must be the one that stays.
             let last = try await cluster.leader()
@@ -180,7 +182,8 @@ extension JourneyTests {
                         grep -i 'podmesh\\|10.244' || true
                     grep 'lib/podmesh\\|podmesh/containerd\\|netns/cni' /proc/mounts || true
                     find /sys/fs/cgroup -name 'kubepods*'
-                    find /var/lib/podmesh /var/log/pods -type f ! -name lock ! -name '*.tar.gz'
+                    find /var/lib/podmesh /var/log/pods -type f ! -name lock ! -name '*.tar.gz' \
+                        \(options.isEmpty ? "! -path '*/backups/*'" : "")
                     """)
                 #expect(left.lines == (options.isEmpty ? ["/var/lib/podmesh/volumes/data"] : []))
                 try await eventually("\(machine) has left") {

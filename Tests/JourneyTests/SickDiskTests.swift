@@ -12,7 +12,7 @@ extension JourneyTests {
             where try await !cluster.inside(node, "mountpoint", data).succeeded {
                 try await cluster.whileDaemonIsKilled(
                     on: node,
-                    "mkfs.ext4 -qm0 -d \(data) \(data).img 64M; mount -o loop \(data).img \(data)")
+                    "mkfs.ext4 -qm0 -d \(data) \(data).img 96M; mount -o loop \(data).img \(data)")
                 try await cluster.waitForDoctor(on: node, saying: "ok       node")
             }
         }
