@@ -5,13 +5,15 @@ import Testing
 actor Lanes {
     static let all = Lanes()
 
+    /// With more, the nodes wait so long for a CPU that tests miss their deadlines.
     private static let count =
-        ProcessInfo.processInfo.environment["PODMESH_LANES"].flatMap { Int($0) } ?? 5
+        ProcessInfo.processInfo.environment["PODMESH_LANES"].flatMap { Int($0) }
+        ?? min(8, ProcessInfo.processInfo.activeProcessorCount + 1)
     /// The longest suites start first, so that none is left to run by itself at the end.
     private static let first = [
         "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
-        "Recovery", "Guides", "SickDisks",
+        "Applications", "Reboots", "Recovery", "Guides", "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = ["Dashboard", "Mesh", "Soak"]

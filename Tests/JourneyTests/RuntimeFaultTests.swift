@@ -45,7 +45,12 @@ extension JourneyTests {
             var found: [PodState] = []
             try await eventually("\(count) Pods of \(name) run") {
                 found = try await cluster.pods("app=\(name)").sorted { $0.name < $1.name }
-                return found.count == count && found.allSatisfy(\.isRunning)
+                guard let late = found.first(where: { !$0.isRunning }) else {
+                    return found.count == count
+                }
+                let events = try await cluster.kubectl(
+                    "get", "events", "--field-selector", "involvedObject.name=\(late.name)")
+                throw Failed("\(events)")
             }
             return found
         }

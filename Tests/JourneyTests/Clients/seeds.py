@@ -271,7 +271,7 @@ def bandwidth_is_limited():
         fetch = f"timeout {seconds} wget -qO- http://{address}/zeros | wc -c"
         return int(inside("nginx", "sh", "-c", fetch).split()[0])
 
-    expect(received() > 10_000_000, "the bucket is full at first")
+    eventually("the bucket is full at first", lambda: received() > 10_000_000)
     # 4 Mbit/s, and half of that again for what was under way.
     eventually("the limit", lambda: 100_000 < received() < seconds * 500_000 * 1.5)
 
