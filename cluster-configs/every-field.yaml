@@ -116,6 +116,8 @@ kubelet:
     acceptPresentImages: false
     # Concurrent image pulls; 1 pulls serially.
     parallelPulls: 4
+    # The share of the image disk for images that are pulled ahead of a failover; 0 turns that off.
+    warmImagesPercent: 10
     # Container log rotation: the size at which a log is rotated, and how many files are kept.
     logMegabytes: 10
     logFiles: 5
@@ -123,6 +125,8 @@ kubelet:
     # Pods, which terminate last.
     shutdownGracePeriodSeconds: 30
     shutdownGracePeriodCriticalPodsSeconds: 10
+    # Pods that are not replaced restart with the node. False fails them, as Kubernetes does.
+    keepPodsOnShutdown: true
     # PID limit for each Pod (processes and threads); 0 is unlimited.
     podProcesses: 0
     # Host user and group IDs for Pods with hostUsers: false: the first ID, and how many each Pod
@@ -144,6 +148,8 @@ control:
     # Finished Pods to keep before the oldest are deleted; 0 keeps all. The same as Kubernetes'
     # terminated-pod-gc-threshold.
     terminatedPods: 12500
+    # Spreads replicas again after an outage. It applies to the whole cluster.
+    respread: true
 
 # Equal on all nodes. A node that loses contact with the cluster keeps its movable StatefulSet Pods
 # until the lease expires, and has the margin to kill them; then the leader replaces them. The lease

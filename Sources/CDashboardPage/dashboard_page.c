@@ -48,6 +48,9 @@ static const unsigned char details_js[] = {
 static const unsigned char names_js[] = {
 #embed "Page/names.js"
 };
+static const unsigned char forecast_js[] = {
+#embed "Page/forecast.js"
+};
 
 static const struct {
     const char *name;
@@ -68,6 +71,7 @@ static const struct {
     {"timeline.js", timeline_js, sizeof timeline_js},
     {"details.js", details_js, sizeof details_js},
     {"names.js", names_js, sizeof names_js},
+    {"forecast.js", forecast_js, sizeof forecast_js},
 };
 
 const unsigned char *dashboard_page_file(const char *name, size_t *count) {

@@ -31,6 +31,20 @@ package struct ClusterAdministration: Sendable {
         return form == .json ? Self.indented(json) : MembersTable(json, isWide: form == .wide).text
     }
 
+    /// What the loss of a node, or of each, would do to the workloads.
+    package func failover(
+        of node: String?, as form: OutputForm
+    ) async throws(ShellError) -> String {
+        if let node, MachineName(node) == nil {
+            throw ShellError(
+                .badRequest, "forecast the loss of \"\(node)\"",
+                underlying: "invalid node name; see \"kubectl get nodes\"")
+        }
+        let query: String = node.map { "?node=\($0)" } ?? ""
+        let json: JSON = try await document(ClusterRoutes.failoverPath + query)
+        return form == .json ? Self.indented(json) : FailoverTable.text(json, isWide: form == .wide)
+    }
+
     /// Bars a machine and removes it from the mesh, the log and the Nodes.
     package func removeMember(_ name: String, evenIfAlive: Bool) async throws(ShellError) {
         guard let name = MachineName(name) else {

@@ -108,6 +108,11 @@ extension ControlCore {
         case .delete(let key, _, _, _):
             flight.uid = state.record(key)?.uid ?? ""
             change = state.beginDeletion(of: key)
+            if let origin = proposal.successor, let owner = state.pod(key)?.controllerUID,
+                state.record(uid: owner) != nil
+            {
+                state.failover.expectSuccessor(origin, from: owner)
+            }
         case .bind(let key, let uid, let node):
             flight.uid = uid
             state.assume(key, on: node)
@@ -157,6 +162,8 @@ extension ControllerName {
         case .detach: DetachController.self
         case .attach: AttachController.self
         case .mobility: MobilityController.self
+        case .relocation: RelocationController.self
+        case .warmImages: WarmImageController.self
         case .endpoints: EndpointsController.self
         case .endpointMirrors: EndpointMirrorController.self
         case .disruption: DisruptionController.self

@@ -10,6 +10,7 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case nodeLifecycle
     case nodeLeases
     case podGarbage
+    case relocation
     case deployment
     case replicaSet
     case replication
@@ -27,6 +28,7 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case endpoints
     case endpointMirrors
     case mobility
+    case warmImages
     case disruption
     case autoscaler
     case serviceAccount
@@ -74,6 +76,8 @@ package struct Proposal: Sendable, Equatable {
     package var event: EventDraft?
     /// Recorded when the write is refused.
     package var failureEvent: EventDraft?
+    /// Of a Pod's deletion: what its controller is to tell the next Pod that it creates.
+    var successor: PodOrigin?
 
     package init(
         _ write: ObjectWrite, why: String, event: EventDraft? = nil,

@@ -79,6 +79,7 @@ extension DaemonCore {
     /// What the controllers of a former leader still wanted is not proposed through the new one.
     private mutating func stopControlling(at now: Instant) {
         liveness.stopLeading(at: now)
+        api.lostNodes = []
         pending.removeControl()
         stepControl(.stopped, at: now)
     }

@@ -170,7 +170,8 @@ extension DaemonCore {
             let message = (try? JSON(parsing: response.body))?["message"]?.string
             let error = StatusError(.notFound, message ?? "failed to issue a ServiceAccount token")
             stepKubelet(.token(ticket, .failure(error)), at: now)
-        case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .gossip, .ask:
+        case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .gossip,
+            .failover, .ask:
             let error = StatusError(.internalError, "failed to issue a ServiceAccount token")
             stepKubelet(.token(ticket, .failure(error)), at: now)
         }

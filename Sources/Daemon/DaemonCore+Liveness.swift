@@ -16,6 +16,8 @@ extension DaemonCore {
             switch effect {
             case .changed(let name, let status, let since):
                 isAddressStale = true
+                api.lostNodes.remove(name.text)
+                if status == .failed { api.lostNodes.insert(name.text) }
                 stepControl(.peerStatus(name, status, since: since), at: now)
             case .shun(let name, let contact):
                 stepRaft(.shun(name), at: now)

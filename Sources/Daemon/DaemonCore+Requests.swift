@@ -263,6 +263,9 @@ extension DaemonCore {
         case .gossip:
             pending.remove(number)
             out.append(.watchGossip(ticket))
+        case .failover(let node):
+            pending.remove(number)
+            out.append(.forecastFailover(ticket, node: node))
         case .ask(let calls, let answers):
             ask(calls, answers, number, at: now, into: &out)
         }

@@ -76,6 +76,8 @@ package enum DaemonEffect: Sendable {
     case serveOpenIDKeys(Ticket)
     /// Streams the members and their changes to this client.
     case watchGossip(Ticket)
+    /// Responds with a ``FailoverQuery``, which is too much work for the loop.
+    case forecastFailover(Ticket, node: String?)
     /// Ask a webhook about the write under that number: answer with `.webhookAnswered`.
     indirect case callWebhook(Ticket, WebhookCall)
     /// Ask a server that extends the API what it has; answer with `.extensionAnswered`.

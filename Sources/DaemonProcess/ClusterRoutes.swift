@@ -51,6 +51,7 @@ package struct ClusterRoutes: Sendable {
     static let usagePath = prefix + "usage"
     static let certificatePath: String = prefix + "certificate"
     package static let problemsPath: String = prefix + "problems"
+    package static let failoverPath: String = prefix + "failover"
 
     let configuration: MachineConfiguration
     let clusterID: String
@@ -76,8 +77,8 @@ package struct ClusterRoutes: Sendable {
             onLoop(exchange, type: "application/octet-stream") { $0.sealer.certificate.encoded }
         case (.POST, ClusterJoin.joinPath):
             onLoop(exchange) { try admit(request.body, with: $0, $1) }
-        // The API authorizes it first.
-        case (.GET, DaemonShell.gossipPath): return false
+        // The API authorizes them first.
+        case (.GET, DaemonShell.gossipPath), (.GET, Self.failoverPath): return false
         case (.GET, Self.usagePath) where request.isFromMachine:
             onLoop(exchange) { ($0.core.usageReport?.json ?? [:]).bytes }
         default:

@@ -71,6 +71,8 @@ extension DaemonConfiguration {
         kubelet.podLogRoot = machine.kubelet.logDirectory
         kubelet.cgroupRoot = KubeletConfiguration.standardCgroupRoot
         kubelet.acceptsPresentImages = machine.kubelet.acceptPresentImages
+        kubelet.keepsPodsOnShutdown = machine.kubelet.keepPodsOnShutdown
+        kubelet.limits.warmImagesPercent = Int64(machine.kubelet.warmImagesPercent)
         kubelet.staticPodSources = machine.kubelet.staticPodURL.isEmpty
             ? [.file] : [.file, .http]
         kubelet.version = Version.kubernetes

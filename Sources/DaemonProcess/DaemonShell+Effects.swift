@@ -27,9 +27,7 @@ extension DaemonShell {
     func perform(_ effect: DaemonEffect) {
         switch effect {
         case .sendDatagram(let name, let address, let payload):
-            for datagram in sealer.seal(payload, to: name) {
-                datagrams?.send(datagram, to: address)
-            }
+            for sealed in sealer.seal(payload, to: name) { datagrams?.send(sealed, to: address) }
         case .sendState(let name, let address, let payload):
             links?.send([PeerFrame.stateKind] + payload, of: .state, to: name, at: address)
         case .memberForgotten(let name): onMemberForgotten(name)
@@ -76,6 +74,7 @@ extension DaemonShell {
         case .sign(let ticket, let request): sign(ticket, request)
         case .serveOpenIDKeys(let ticket): respond(ticket, openIDKeys)
         case .watchGossip(let ticket): beginGossipWatch(ticket)
+        case .forecastFailover(let ticket, let node): forecastFailover(ticket, of: node)
         case .callWebhook(let ticket, let call): ask(call, ticket)
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)

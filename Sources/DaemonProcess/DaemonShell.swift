@@ -74,6 +74,7 @@ actor DaemonShell {
     var metrics = ShellMetrics()
     var gossipHistory: GossipHistory = GossipHistory()
     var gossipWatchCount: Int = 0
+    var forecastCount: Int = 0
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)

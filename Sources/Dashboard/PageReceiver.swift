@@ -79,6 +79,8 @@ final class PageReceiver: HTTPRequestReceiver {
             try beginFeed(sources, exchange)
         case .dns(let node, let type, let name):
             Task { await lookUp("/api/v1/nodes/\(node)/proxy/stats/dns/\(type)/\(name)", exchange) }
+        case .failover(let node):
+            Task { await lookUp("/podmesh/v1/failover?node=\(node)", exchange) }
         }
     }
 

@@ -9,6 +9,7 @@ package enum Route: Equatable, Sendable {
     case clusterFeed
     case podFeed(namespace: String, name: String, uid: String, container: String)
     case dns(node: String, type: String, name: String)
+    case failover(node: String)
 
     /// Rejects requests of other sites, also those whose DNS name leads to the loopback address.
     ///
@@ -41,6 +42,7 @@ package enum Route: Equatable, Sendable {
         case ("pod", 5):
             .podFeed(namespace: parts[1], name: parts[2], uid: parts[3], container: parts[4])
         case ("dns", 4): .dns(node: parts[1], type: parts[2], name: parts[3])
+        case ("failover", 2): .failover(node: parts[1])
         case (let name?, 1): .file(name)
         default: nil
         }

@@ -42,6 +42,8 @@ package struct KubeletConfiguration: Sendable, Equatable {
     /// True on a machine whose images are imported, not pulled: one that is present satisfies
     /// imagePullPolicy Always. One that is absent is pulled all the same.
     package var acceptsPresentImages = false
+    /// False ends every Pod for good at a shutdown, as Kubernetes does.
+    package var keepsPodsOnShutdown: Bool = true
     package var fencing = Fencing()
     /// Where this node creates local volumes, or once did.
     package var localVolumeDirectories: [String] = [LocalProvisioner.root]

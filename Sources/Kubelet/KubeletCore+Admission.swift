@@ -9,6 +9,11 @@ extension KubeletCore {
         of new: PodLifecycle, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) -> PodLifecycle.Failure? {
         guard shutdown == nil else {
+            // Its controller would replace a rejected Pod at once, perhaps on this node again.
+            guard !new.outlivesShutdown(configuration) else {
+                pods[new.uid]?.suspension = now
+                return nil
+            }
             return PodLifecycle.Failure(
                 reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down.")
         }

@@ -81,6 +81,7 @@ extension KubeletCore {
         statistics.claims.merge(csi.statistics) { first, _ in first }
         usage.previous = usage.newest
         usage.newest = statistics
+        warmer.onDiskMeasured()
         let shortages = Shortage.all(in: statistics, limits)
         for shortage in shortages { usage.seen[shortage.pressure] = now }
         if shortages.contains(where: { $0.pressure == .disk }) { reclaimDisk(now, &out) }

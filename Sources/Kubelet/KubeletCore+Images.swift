@@ -57,6 +57,7 @@ extension KubeletCore {
         writeAccess(&out)
         let freed = collect(present, isNeeded: isNeeded, now, &out)
         if isNeeded { images.wasUseless = !freed }
+        if freed { images.nextAt = now + limits.statisticsPeriod * 3 }
         return true
     }
 
@@ -65,17 +66,21 @@ extension KubeletCore {
         var fresh: [String: ImageTrack.Use] = [:]
         for image in present {
             var use = images.uses[image.id] ?? .init(firstSeen: now, lastUsed: .zero)
+            // Warm images are the last to go.
+            if !node.warmImages.isDisjoint(with: image.names) {
+                use.lastUsed = now + .nanoseconds(-1)
+            }
             if image.isKept || !used.isDisjoint(with: image.names) { use.lastUsed = now }
             fresh[image.id] = use
         }
         images.uses = fresh
         node.images = present
-        imageAccess.keepOnly(Set(present.map(\.id)))
+        imageAccess.keepOnly(Set(present.flatMap(\.names)))
     }
 
     /// The names of all images that a Pod of this machine runs, has run or is about to, as long as
     /// it has containers.
-    private var usedImages: Set<String> {
+    var usedImages: Set<String> {
         var used: Set<String> = []
         for uid in order {
             guard let pod = pods[uid], pod.stage != .removed,
@@ -152,6 +157,16 @@ extension ImageState {
     /// All by which containers and Pods may call it.
     var names: Set<String> { Set([id] + repoDigests + tags) }
 
-    /// The sandboxes' own image, which no container names.
-    var isKept: Bool { isPinned || (tags + repoDigests).contains { $0.contains("/pause") } }
+    func isListed(as name: String) -> Bool { tags.contains(name) || repoDigests.contains(name) }
+
+    /// The sandboxes' own image, which no container names, and what no registry could bring back.
+    var isKept: Bool {
+        isPinned || isImported || (tags + repoDigests).contains { $0.contains("/pause") }
+    }
+
+    /// A pull leaves a digest in the repository of its tag; the import of an archive does not.
+    private var isImported: Bool {
+        !Set(repoDigests.map(ImageReference.repository))
+            .isSuperset(of: tags.map(ImageReference.repository))
+    }
 }

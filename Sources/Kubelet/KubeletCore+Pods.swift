@@ -146,6 +146,7 @@ extension KubeletCore {
         turn.node = node.document
         turn.heldVolumes = heldVolumes(besides: pod)
         turn.hasRoom = makingRoom[uid] == nil
+        turn.isDraining = shutdown?.mayDrain(pod, at: now) ?? false
         if pod.stage == .active, pod.pod.hasOwnUsers { userRanges.claim(for: uid, configuration) }
         turn.users = userRanges[uid]
         turn.imageAccess = imageAccess
@@ -165,6 +166,10 @@ extension KubeletCore {
             operations[ticket] = PendingOperation(uid: uid, operation: operation)
             if operation.changesRuntime { relist.touch(uid) }
             queue.add(ticket, request, for: operation)
+            if case .pullImage(let image, _) = request {
+                let name: String = ImageReference.listed(image)
+                warmer.onPodPull(isPresent: node.images.contains { $0.isListed(as: name) }, at: now)
+            }
         }
         for request in turn.tokens {
             let ticket = tickets.next()
@@ -172,7 +177,7 @@ extension KubeletCore {
             out.append(.requestToken(ticket, request))
         }
         for mark in turn.marks { out.append(.mark(mark)) }
-        if !turn.pulls.isEmpty { noteImageAccess(turn.pulls, &out) }
+        if !turn.pulls.isEmpty { notePulls(turn.pulls, now, &out) }
         if turn.wantsList { relist.isWanted = true }
         let subject = EventRecorder.Subject(
             kind: "Pod", namespace: pod.key.namespace, name: pod.key.name, uid: uid)

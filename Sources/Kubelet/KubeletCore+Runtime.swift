@@ -76,7 +76,7 @@ extension KubeletCore {
             onListed(result, now, &out)
             return
         }
-        if onImageAccess(ticket, result, &out) { return }
+        if onImageAccess(ticket, result, &out) || onWarmImage(ticket, result, now, &out) { return }
         if node.onFinished(ticket, result, now: now) || onUsage(ticket, result, now, &out)
             || onImages(ticket, result, now, &out)
             || reclaimer.onFinished(ticket, result, now: now) || rotation.onFinished(ticket)

@@ -49,6 +49,7 @@ package struct KubeletCore: Sendable {
     var usage = UsageTrack()
     var images = ImageTrack()
     var imageAccess = ImageAccess()
+    var warmer: ImageWarmer
     var tokenRequests: [Ticket: (uid: String, request: TokenRequest)] = [:]
 
     private var wallReadAt: Instant?
@@ -95,6 +96,8 @@ package struct KubeletCore: Sendable {
         reclaimer = VolumeReclaimer(configuration)
         rotation = LogRotation(configuration.limits)
         events = EventRecorder(configuration)
+        warmer = ImageWarmer(configuration.limits)
+        if !warmer.isEnabled { node.annotations[Node.warmImageSpaceAnnotation] = JSON.null }
         deadline = earliestDeadline
     }
 
@@ -173,6 +176,7 @@ package struct KubeletCore: Sendable {
         consider(statics.deadline)
         consider(usageDeadline)
         consider(imagesDeadline)
+        consider(warmer.deadline)
         consider(reclaimerDeadline)
         consider(rotation.deadline)
         consider(shutdownDeadline)
@@ -231,6 +235,8 @@ package struct KubeletCore: Sendable {
             sources.documents[key] = .some(json)
             changed.insert(key)
             if key.resource == .csiNodes { csi.invalidate() }
+            if key == warmImageListKey { onWarmImageList(json) }
+            if !warmer.wanted.isEmpty { warmer.isStale = true }
         }
         for uid in order {
             guard let pod = pods[uid], pod.needs.documents.contains(where: changed.contains)
@@ -298,6 +304,7 @@ package struct KubeletCore: Sendable {
         advanceRelist(now, &out)
         advanceUsage(now, &out)
         advanceImages(now, &out)
+        advanceWarmer(now, &out)
         node.advance(now: now, wall: wall, &tickets, into: &out)
         reclaimer.advance(now, &tickets, into: &out)
         if rotation.isDue(now) {
@@ -318,6 +325,7 @@ package struct KubeletCore: Sendable {
         guard areNeedsStale else { return }
         areNeedsStale = false
         var documents: Set<ObjectKey> = csi.registry.hasSockets ? [csiNodeKey] : []
+        if warmer.isEnabled { documents.formUnion([warmImageListKey] + warmer.secrets) }
         var namespaces: Set<String> = []
         for uid in order {
             guard let pod = pods[uid], pod.isInAPI, pod.stage == .active else { continue }

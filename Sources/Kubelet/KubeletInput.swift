@@ -33,7 +33,7 @@ package enum KubeletInput: Sendable {
     /// The daemon got no CPU for a noticeable time.
     case daemonStalled
 
-    /// The machine is about to be switched off: all Pods are to end within this time, of which the
+    /// The machine is about to be switched off: all Pods are to stop within this time, of which the
     /// last part is for the critical ones. Answered by ``KubeletEffect/podsEnded``.
     case shutdown(grace: Span, criticalGrace: Span)
 

@@ -1,4 +1,5 @@
 package import Base
+import Objects
 
 /// Every bound and every period of the kubelet. Values are those of Kubernetes v1.36 where it
 /// has them.
@@ -40,7 +41,7 @@ package struct KubeletLimits: Sendable, Equatable {
     /// The least time between two writes of the Node.
     package var nodeStatusSpacing = Span.milliseconds(500)
     /// How many images the Node's status lists.
-    package var nodeImagesMax = 50
+    package var nodeImagesMax = Node.imagesMax
     /// How long a Node that was Ready must not be so before it says it, since that evicts its
     /// Pods, and containers run on while their runtime is away. Kubernetes gives it as long.
     package var nodeNotReadyDelay = Span.seconds(30)
@@ -77,6 +78,10 @@ package struct KubeletLimits: Sendable, Equatable {
     package var imageCollectionLowPercent: Int64 = 80
     package var imageCollectionPeriod = Span.minutes(5)
     package var imageAgeMin = Span.minutes(2)
+    /// The share of their disk that images may take which only other nodes' Pods use.
+    package var warmImagesPercent: Int64 = 10
+    /// How long a successor waits for a pull before it runs what its predecessor ran.
+    package var successorPullWait: Span = .milliseconds(2_500)
 
     /// Bytes of a termination message from its file and from the log.
     package var terminationMessageMax = 4_096

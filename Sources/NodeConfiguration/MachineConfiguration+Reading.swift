@@ -96,6 +96,7 @@ extension MachineConfiguration {
             control.defaultTolerationSeconds = seconds < 0 ? nil : seconds
             control.terminatedPods = try section.integer(
                 "terminatedPods", or: control.terminatedPods, in: 0...10_000_000)
+            control.isRespreadEnabled = try section.bool("respread")
         }
         try readFencing(reader)
         try readAudit(reader)
@@ -184,6 +185,10 @@ extension MachineConfiguration {
         kubelet.usersPerPod = try section.integer(
             "usersPerPod", or: kubelet.usersPerPod, in: 65_536...(1 << 30))
         kubelet.allowedUnsafeSysctls = try section.strings("allowedUnsafeSysctls")
+        kubelet.warmImagesPercent = try section.integer(
+            "warmImagesPercent", or: kubelet.warmImagesPercent, in: 0...80)
+        kubelet.keepPodsOnShutdown = try section.bool(
+            "keepPodsOnShutdown", or: kubelet.keepPodsOnShutdown)
         kubelet.shutdownGracePeriodSeconds = try section.integer(
             "shutdownGracePeriodSeconds", or: kubelet.shutdownGracePeriodSeconds, in: 0...3_600)
         let rest = kubelet.shutdownGracePeriodSeconds

@@ -168,6 +168,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         /// that is kept for the critical ones, which end last.
         package var shutdownGracePeriodSeconds = 30
         package var shutdownGracePeriodCriticalPodsSeconds = 10
+        package var keepPodsOnShutdown: Bool = true
+        package var warmImagesPercent: Int = 10
         /// Kernel settings beyond the safe ones that Pods may change, such as `net.core.*`.
         package var allowedUnsafeSysctls: [String] = []
         /// The folder whose manifests of static Pods run on this machine; empty means `manifests`
@@ -209,5 +211,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var defaultTolerationSeconds: Int?
         /// How many Pods that have ended stay (`terminated-pod-gc-threshold`); 0 for all.
         package var terminatedPods = 12_500
+        /// Applies to the whole cluster; nil leaves it to other nodes.
+        package var isRespreadEnabled: Bool?
     }
 }

@@ -1,7 +1,8 @@
 /// `spec.accessModes` of a PVC or PersistentVolume.
 package enum AccessModes {
-    /// Whether several nodes may use the volume at once.
+    /// Whether several nodes may use the volume at once, however they mount it. Beside
+    /// `ReadWriteOnce`, `ReadOnlyMany` allows that only to readers.
     package static func areShared(_ modes: [String]) -> Bool {
-        modes.contains { $0 == "ReadWriteMany" || $0 == "ReadOnlyMany" }
+        modes.contains("ReadWriteMany") || modes == ["ReadOnlyMany"]
     }
 }

@@ -17,6 +17,7 @@ package struct ClusterSettings: KubernetesObject {
         /// Separated by commas.
         case pool = "loadBalancer.addresses"
         case traefik = "addons.traefik"
+        case respread = "control.respread"
         /// The fields that are true unless they are set, separated by commas.
         case enabledByDefault
     }
@@ -34,6 +35,8 @@ package struct ClusterSettings: KubernetesObject {
     package var pool: AddressPool? { AddressPool(list(.pool)) }
 
     package var isTraefikEnabled: Bool { isEnabled(.traefik) }
+
+    package var isRespreadEnabled: Bool { self[.respread] != "false" }
 
     private func isEnabled(_ field: Field) -> Bool {
         self[field].map { $0 == "true" } ?? list(.enabledByDefault).contains(field.rawValue)

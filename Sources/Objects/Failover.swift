@@ -1,6 +1,18 @@
 import JSON
 
-/// Whether a StatefulSet Pod, or a replica with an exclusive CSI volume, can run on another node:
+/// What happens to a Pod when its node is lost: the values of the annotation `podmesh.io/failover`.
+package enum FailoverPolicy: String, Sendable, CaseIterable {
+    /// A replacement starts at once, while the Pod may still run.
+    case replace
+    /// The node stops the Pod when its lease ends, and then it is replaced.
+    case fence
+    /// The Pod stays for as long as it would in Kubernetes.
+    case wait
+
+    package static let annotation: String = "podmesh.io/failover"
+}
+
+/// Whether a Pod that must not run twice can run on another node:
 /// the status of its condition `podmesh.io/Movable`. The node fences the Pod unless it is pinned,
 /// and the leader replaces it only when it is movable. Without the condition, a StatefulSet Pod
 /// counts as movable and any other as pinned.
@@ -53,10 +65,31 @@ extension Pod {
 
     package var isOfStatefulSet: Bool { metadata.controller?.kind == Resource.statefulSets.kind }
 
-    /// As far as the Pod itself tells: its PVCs need not exist yet.
-    package var mayNeedFencing: Bool {
-        guard metadata.controller?.keepsReplicas == true else { return isOfStatefulSet }
-        return volumes.contains { $0["persistentVolumeClaim"] != nil }
+    package var failoverOverride: FailoverPolicy? {
+        json["metadata"]?["annotations"]?[FailoverPolicy.annotation]?.string
+            .flatMap(FailoverPolicy.init)
+    }
+
+    /// The reasons of `Ready=False` that `kubectl get pods` shows as the Pod's status.
+    package static let nodeLostReason: String = "NodeLost"
+    package static let nodeShutdownReason: String = "NodeShutdown"
+
+    /// The reason of `DisruptionTarget` by which the leader asks a node that shuts down to keep the
+    /// Pod running until its replacement is Ready.
+    package static let handoverReason: String = "ReplacementStarting"
+
+    package var isHandingOver: Bool {
+        condition("DisruptionTarget").map { $0.isTrue && $0.reason == Self.handoverReason } ?? false
+    }
+
+    package static let shutdownMessage: String =
+        "Pod was terminated in response to imminent node shutdown."
+
+    /// Its kubelet ended or rejected it because the node was shutting down.
+    package var hasEndedByShutdown: Bool {
+        isFinished
+            && (status["reason"]?.string == Self.nodeShutdownReason
+                || condition("DisruptionTarget")?.message == Self.shutdownMessage)
     }
 }
 
@@ -68,6 +101,11 @@ extension OwnerReference {
 }
 
 extension Node {
+    package static let shutdownMessage: String = "node is shutting down"
+
+    /// Stays true until the node is back, or is declared lost.
+    package var isShuttingDown: Bool { condition("Ready")?.message == Self.shutdownMessage }
+
     /// Set while the node's daemon restarts, to a value that is unique to the run that stopped.
     package static let restartAnnotation: String = "podmesh.io/restarting"
 

@@ -40,6 +40,7 @@ package struct Simulation {
         if problem == nil {
             cluster.startLoad()
             if seed % 2 == 1 { cluster.startLoadBalancers() }
+            cluster.startLocalDataLoad()
             // Not drawn from the seed's numbers, so that the other seeds keep their traces.
             if seed % 4 == 2 {
                 cluster.startVolumeLoad(trouble: random.fraction() * 0.25)

@@ -60,7 +60,8 @@ struct VerbsHarness {
                 let response = first ?? commit.response
                 guard commit.mustRepeat else { return response.finish(at: revision) }
                 first = response
-            case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip:
+            case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip,
+                .failover:
                 throw HarnessError(what: "the request is answered by a stream")
             }
         }

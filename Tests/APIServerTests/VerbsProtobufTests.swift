@@ -104,7 +104,8 @@ struct VerbsProtobufTests {
             {
             case .respond(let response): #expect(response.code >= 400)
             case .commit: break
-            case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip, .ask:
+            case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip,
+                .failover, .ask:
                 Issue.record("a create is none of these")
             }
         }

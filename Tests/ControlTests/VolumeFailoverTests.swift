@@ -60,6 +60,18 @@ import Testing
         try expectMove(after: .seconds(41))
     }
 
+    @Test mutating func `deleting a lost Node detaches nothing from an unfenced Pod`() {
+        home = "machine-1"
+        cluster.addPod("backup", on: home)
+        cluster.runAttacher()
+        cluster.fail(home)
+        cluster.must(.delete(node))
+        cluster.run(for: .minutes(20))
+        #expect(cluster.attachedNodes == [home] && cluster.events("VolumeNotDetached").count == 1)
+        cluster.removePod("backup")
+        #expect(cluster.attachedNodes.isEmpty)
+    }
+
     @Test mutating func `the verdict alone detaches nothing, even without a Pod`() throws {
         try start()
         let set = ObjectKey(.replicaSets, namespace: "default", name: "web")

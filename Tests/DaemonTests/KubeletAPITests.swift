@@ -60,7 +60,7 @@ import Testing
         #expect(json["records"] == ["A 10.96.0.1"])
         let invalid = machine.request(.get, path + "MX/a")
         #expect(machine.responses[invalid]?.code == 400)
-        for path in [path + "A/a", "/podmesh/v1/gossip"] {
+        for path in [path + "A/a", "/podmesh/v1/gossip", "/podmesh/v1/failover"] {
             let forbidden = machine.request(.get, path, as: "stranger")
             #expect(machine.responses[forbidden]?.code == 403)
         }

@@ -27,6 +27,15 @@ struct Cluster: Sendable {
     /// The same, for the guides' procedures.
     static let guided = Cluster(
         of: 3, in: "guided", networks: ["172.30.102"], option: "--installed")
+    /// The same, to lose nodes under applications.
+    static let applications = Cluster(
+        of: 3, in: "applications", networks: ["172.30.103"], option: "--installed")
+    /// The same, to reboot.
+    static let rebooted = Cluster(
+        of: 3, in: "rebooted", networks: ["172.30.104"], option: "--installed")
+    /// The same, with the CSI test driver.
+    static let installedStorage = Cluster(
+        of: 3, in: "disks", networks: ["172.30.105"], option: "--installed")
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.

@@ -6,9 +6,10 @@ struct Database: Sendable {
     private let writer: RunningCommand
 
     /// - Parameter kind: StatefulSet or Deployment.
-    init(kind: String, on node: String) async throws {
+    init(kind: String, modes: String = "ReadWriteOnce", on node: String) async throws {
         writer = try TestDriver.start("writer", cluster.names.map(cluster.address))
         let manifests = try TestDriver.read("\(TestDriver.sources)/database.yaml")
+            .replacing("ReadWriteOnce", with: modes)
         try await place(on: node) {
             try await cluster.apply(manifests.replacing("kind: StatefulSet", with: "kind: \(kind)"))
         }

@@ -10,9 +10,9 @@ struct TestDriver: Sendable {
         let path: String
     }
 
-    static let cluster = Cluster.storage
+    @TaskLocal static var cluster: Cluster = .storage
     static let sources = "\(cluster.root)/Tests/JourneyTests/Clients/storage"
-    private static let store = "\(cluster.state)/store"
+    private static var store: String { "\(cluster.state)/store" }
 
     private let controller: RunningCommand
 

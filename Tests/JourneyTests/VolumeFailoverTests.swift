@@ -3,7 +3,7 @@ import Testing
 extension JourneyTests {
     /// CSI volumes follow their Pods, through a driver that records each violation of the protocol.
     @Suite(.serialized) struct VolumeFailover {
-        let cluster = TestDriver.cluster
+        var cluster: Cluster { TestDriver.cluster }
 
         /// The target is 15 s on an idle machine; `bench volumes` measures it.
         static let failoverMax = Duration.seconds(30)
@@ -19,11 +19,16 @@ extension JourneyTests {
         }
 
         @Test func `a Deployment's database has one writer during a partition`() async throws {
-            try await TestDriver.withCluster { driver in
-                let leader = try await cluster.leader()
-                let victim = try #require(cluster.names.last { $0 != leader })
-                try await failOver("Deployment", from: victim, by: "partition", driver) {
-                    try await cluster.perform("heal")
+            try await TestDriver.$cluster.withValue(.installedStorage) {
+                try await TestDriver.withCluster { driver in
+                    let leader = try await cluster.leader()
+                    let victim = try #require(cluster.names.last { $0 != leader })
+                    try await failOver(
+                        "Deployment", modes: "ReadWriteOnce, ReadOnlyMany", from: victim,
+                        by: "partition", driver
+                    ) {
+                        try await cluster.perform("heal")
+                    }
                 }
             }
         }
@@ -65,10 +70,11 @@ extension JourneyTests {
         /// Loses the database's node through a script, and moves the database back once the node
         /// has recovered.
         private func failOver(
-            _ kind: String, from victim: String, by script: String, _ driver: TestDriver,
+            _ kind: String, modes: String = "ReadWriteOnce", from victim: String, by script: String,
+            _ driver: TestDriver,
             recover: () async throws -> Void
         ) async throws {
-            let database = try await Database(kind: kind, on: victim)
+            let database = try await Database(kind: kind, modes: modes, on: victim)
             try await cluster.perform(script, victim)
             let time = try await eventually(within: Self.failoverMax, "another node commits") {
                 database.writers.count > 1

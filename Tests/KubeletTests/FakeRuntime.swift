@@ -1,5 +1,6 @@
 import Base
 import Kubelet
+import Objects
 
 /// A request that no runtime would be sent by a correct kubelet.
 struct IllegalUse: Error, CustomStringConvertible {
@@ -34,6 +35,10 @@ struct FakeRuntime {
     var execExitCodes: [String: Int32] = [:]
     /// Why it tells nothing of images.
     var inspectError: RuntimeError?
+    var pullError: RuntimeError?
+    var pullLatency = Span.milliseconds(1)
+    /// Those of ``images`` that came from archives.
+    var imported: Set<String> = []
     var listError: RuntimeError?
     var listLatency = Span.milliseconds(1)
     /// By the first word of the command.
@@ -137,8 +142,13 @@ struct FakeRuntime {
         case .imageStatus(let image):
             trace.append("imageStatus \(image)")
             if let inspectError { return .failure(inspectError) }
-            return .success(.image(images.contains(image) ? self.image(image) : nil))
-        case .pullImage(let image, let credentials):
+            let name = images.first { $0 == image || self.image($0).repoDigests == [image] }
+            return .success(.image(name.map(self.image)))
+        case .cancelWarmImage:
+            trace.append("cancel")
+            return .success(.done)
+        case .pullImage(let image, let credentials), .warmImage(_, let image, let credentials):
+            if let pullError { return .failure(pullError) }
             logins.append(credentials)
             trace.append("pull \(image)")
             guard registry.contains(image) else {
@@ -171,7 +181,7 @@ struct FakeRuntime {
                 .images(
                     images.sorted().map { name in
                         var image = self.image(name)
-                        image.tags = [name]
+                        if imported.contains(name) { image.repoDigests = [] }
                         image.sizeBytes = imageSize
                         return image
                     }))
@@ -234,9 +244,11 @@ struct FakeRuntime {
     }
 
     func image(_ name: String) -> ImageState {
-        ImageState(
-            id: "sha256:\(name)", repoDigests: ["docker.io/library/\(name)@sha256:1"],
+        var image = ImageState(
+            id: "sha256:\(name)", repoDigests: ["\(ImageReference.repository(name))@sha256:1"],
             sizeBytes: 1_000, userName: imageUserName)
+        image.tags = [name]
+        return image
     }
 
     private mutating func record(_ steps: [PreparationStep]) {

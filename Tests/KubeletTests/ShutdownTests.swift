@@ -4,10 +4,10 @@ import Kubelet
 import Objects
 import Testing
 
-/// A machine that is switched off in order.
+/// A machine that is switched off in order, with `keepPodsOnShutdown: false`.
 @Suite struct ShutdownTests {
     private func world(_ pods: JSON...) -> World {
-        let world = World()
+        let world = World { $0.keepsPodsOnShutdown = false }
         world.run(for: .seconds(1))
         for pod in pods { world.apply(pod) }
         world.run(for: .seconds(1))

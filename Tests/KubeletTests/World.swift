@@ -347,6 +347,7 @@ final class World {
         case .createContainer: return .milliseconds(6)
         case .startContainer: return .milliseconds(48)
         case .execSync: return runtime.commandLatency
+        case .pullImage, .warmImage: return runtime.pullLatency
         case .listState: return runtime.listLatency
         default: return .milliseconds(1)
         }

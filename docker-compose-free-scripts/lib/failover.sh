@@ -34,11 +34,12 @@ replicas_outside() {
         awk -v gone="$1" '$1 == "Running" && $2 != gone' | wc --lines
 }
 
-# time_replacement NAME: cuts its power, and prints the seconds until six Pods run elsewhere.
+# time_replacement NAME [COUNT]: cuts its power, and prints the seconds until so many Pods (six) run
+# elsewhere.
 time_replacement() {
     start=$(now)
     "$scripts/kill" "$1"
-    until [ "$(replicas_outside "$1")" -ge 6 ]; do sleep 0.02; done
+    until [ "$(replicas_outside "$1")" -ge "${2:-6}" ]; do sleep 0.02; done
     since "$start"
 }
 

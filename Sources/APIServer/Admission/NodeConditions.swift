@@ -51,6 +51,22 @@ extension Evaluation {
     /// Few texts need to be read to know that they hold no such label.
     private static let topologyMark = ByteSearch(for: Array("\"topology.kubernetes.io/".utf8))
 
+    /// False only if the Pod's failover class cannot become `fence`. The leader computes the class
+    /// later, when the Pod's PVCs are bound.
+    private func mayBeFenced(_ pod: Pod) -> Bool {
+        guard let owner = pod.metadata.controller else { return false }
+        if pod.isOfStatefulSet || pod.failoverOverride ?? .wait != .wait { return true }
+        guard owner.keepsReplicas else { return false }
+        if pod.volumes.contains(where: { $0["persistentVolumeClaim"] != nil }) { return true }
+        guard let set = stored(.replicaSets, namespace: pod.namespace, name: owner.name)?.json,
+            let name = ObjectMeta(set["metadata"] ?? [:]).controller?.name,
+            let deployment = stored(.deployments, namespace: pod.namespace, name: name)
+        else { return false }
+        return Self.recreateMark.isFound(in: deployment.bytes)
+    }
+
+    private static let recreateMark = ByteSearch(for: Array("\"type\":\"Recreate\"".utf8))
+
     /// DefaultTolerationSeconds: how long a Pod stays on a Node that is gone.
     fileprivate func admitTolerations(_ document: inout JSON) {
         var tolerations = document["spec"]?["tolerations"]?.array ?? []
@@ -62,7 +78,7 @@ extension Evaluation {
             }
             guard !isCovered else { continue }
             // For a fenced Pod this one is the delay of fencing, on nodes of every version.
-            let delaysFencing = key != Self.notReady && Pod(document).mayNeedFencing
+            let delaysFencing = key != Self.notReady && mayBeFenced(Pod(document))
             let seconds =
                 configuration.defaultTolerationSeconds
                 ?? (delaysFencing ? 0 : Toleration.defaultSeconds)

@@ -51,6 +51,10 @@ extension APICore {
         case .gossip:
             guard request.method == .get else { throw StatusError.methodNotAllowed }
             return .gossip
+        case .failover:
+            guard request.method == .get else { throw StatusError.methodNotAllowed }
+            guard hasBeenCurrent else { throw Self.justStarted }
+            return .failover(node: query.first("node"))
         case .remote(let remote, _):
             return try evaluation.pass(to: remote)
         case .unknownResource:

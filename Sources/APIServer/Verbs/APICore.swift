@@ -21,6 +21,8 @@ package struct APICore: Sendable {
     private let indexes = SelectorIndexes()
     /// Told before a request that ``MachineContacts/matter(to:)``.
     package var contacts = MachineContacts()
+    /// Known to the leader, whose controllers replace their Pods before their endpoints are gone.
+    package var lostNodes: Set<String> = []
     /// Whether this machine knows who leads the log; told before a request that
     /// ``isAboutHealth(_:)``.
     package var hasLeader = true
@@ -66,7 +68,7 @@ package struct APICore: Sendable {
         admission.follow(changes, from: from, to: to)
     }
 
-    private static let justStarted = StatusError(
+    static let justStarted = StatusError(
         .serviceUnavailable, "this node has just started, please try again",
         retryAfterSeconds: 1)
 
@@ -172,6 +174,7 @@ package struct APICore: Sendable {
             registry: registry, configuration: configuration, snapshot: snapshot, wall: wall,
             random: random)
         evaluation.contacts = contacts
+        evaluation.lostNodes = lostNodes
         evaluation.indexes = indexes
         evaluation.admissionPolicies = admission
         if request.needsRoles || !admission.isEmpty {
@@ -200,6 +203,7 @@ package struct APICore: Sendable {
             registry: registry, configuration: configuration, snapshot: snapshot,
             wall: answers?.wall ?? wall, random: random)
         evaluation.user = user
+        evaluation.lostNodes = lostNodes
         evaluation.options = WriteOptions(manager: user.managerName)
         if !admission.isEmpty {
             evaluation.admissionPolicies = admission

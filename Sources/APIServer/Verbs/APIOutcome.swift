@@ -44,6 +44,8 @@ package enum APIOutcome: Sendable {
     case openIDKeys
     /// A stream of this node's view of gossip.
     case gossip
+    /// What the loss of this node would do; of each, without a name.
+    case failover(node: String?)
     /// Webhooks must be asked first. The daemon evaluates the request again with their answers.
     case ask([WebhookCall], WebhookAnswers)
 }
@@ -58,7 +60,8 @@ extension APIOutcome {
         case .commit(var commit):
             commit.response.auditAnnotations = annotations
             self = .commit(commit)
-        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip, .ask:
+        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip,
+            .failover, .ask:
             break
         }
     }

@@ -20,6 +20,7 @@ struct Evaluation: Sendable {
     var options = WriteOptions(manager: "")
     var format = ResponseFormat.json
     var contacts = MachineContacts()
+    var lostNodes: Set<String> = []
     var indexes: SelectorIndexes?
     /// The admission policies in force.
     var admissionPolicies = AdmissionPolicyIndex.empty

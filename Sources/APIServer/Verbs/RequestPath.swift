@@ -40,6 +40,8 @@ enum RequestTarget: Sendable {
     case openIDKeys
     /// `/podmesh/v1/gossip`
     case gossip
+    /// `/podmesh/v1/failover`
+    case failover
     /// What another server answers for, with the parts of the path behind the version.
     case remote(RemoteAPI, [String])
     /// Below a group and version, but nothing that is served; with the parts behind the version.
@@ -131,6 +133,7 @@ extension RequestTarget {
             self = .openIDConfiguration
         case "openid" where Array(rest) == ["v1", "jwks"]: self = .openIDKeys
         case "podmesh" where Array(rest) == ["v1", "gossip"]: self = .gossip
+        case "podmesh" where Array(rest) == ["v1", "failover"]: self = .failover
         case "openapi":
             self = Self.openAPI(rest)
         case "api":

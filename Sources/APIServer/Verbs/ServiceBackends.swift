@@ -52,7 +52,7 @@ extension Evaluation {
         let endpoints = stored(.endpoints, namespace: namespace, name: name)?.json
         for subset in endpoints?.list("subsets") ?? [] {
             guard let port = Self.port(portName, of: subset) else { continue }
-            found += subset.list("addresses").map {
+            found += subset.list("addresses").filter(isOnLiveNode).map {
                 Backend(host: $0.text("ip"), port: port, reference: $0["targetRef"])
             }
         }
@@ -65,13 +65,17 @@ extension Evaluation {
             let slice = document.json
             guard let port = Self.port(portName, of: slice) else { continue }
             for endpoint in slice.list("endpoints")
-            where endpoint["conditions"]?["ready"]?.bool ?? true {
+            where endpoint["conditions"]?["ready"]?.bool ?? true && isOnLiveNode(endpoint) {
                 // The others are further addresses of the same server.
                 guard let host = endpoint["addresses"]?[0]?.string else { continue }
                 found.append(Backend(host: host, port: port, reference: endpoint["targetRef"]))
             }
         }
         return found
+    }
+
+    private func isOnLiveNode(_ endpoint: JSON) -> Bool {
+        !lostNodes.contains(endpoint.text("nodeName"))
     }
 
     private static func port(_ name: String, of endpoints: JSON) -> Int? {

@@ -4,6 +4,7 @@ import { follow, openSession } from "./api.js";
 import { Cluster } from "./cluster.js";
 import { DetailsView } from "./details.js";
 import { byId } from "./dom.js";
+import { listNodes, setUpForecast } from "./forecast.js";
 import { setUpNames } from "./names.js";
 import { NodesView } from "./nodes.js";
 import { OutageLog } from "./outages.js";
@@ -27,6 +28,7 @@ function render() {
   const overview = cluster.overview();
   renderStatus(cluster, overview);
   renderTimeline(outageLog.outages(), cluster, overview);
+  listNodes(overview);
   detailsView.render(overview);
   if (nodesView.render(cluster, overview, outageLog)) lastRender = performance.now();
   else scheduleRender();
@@ -53,6 +55,7 @@ function onFailure(failure) {
 }
 
 setUpNames(cluster);
+setUpForecast(cluster);
 byId("filter").addEventListener("input", scheduleRender);
 document.addEventListener("click", ({ target }) => {
   const uid = target.closest("[data-pod]")?.dataset.pod;

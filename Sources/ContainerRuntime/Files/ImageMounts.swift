@@ -2,6 +2,7 @@ import Base
 import Glibc
 import HostSystem
 import Kubelet
+import Objects
 
 /// Images that are shown as volumes. CRI has no call for it that containerd 1.6 knows, so
 /// containerd's own program does it: a view of the image's snapshot, mounted to be read only, and
@@ -14,7 +15,7 @@ struct ImageMounts {
     func mount(_ reference: String, at path: String) throws {
         while umount2(path, Int32(MNT_DETACH)) == 0 {}
         try PodFiles.makeDirectories(path, mode: 0o755)
-        let name = ImageReference.canonical(reference)
+        let name = ImageReference.listed(reference)
         do {
             try run(["images", "mount", name, path])
         } catch {
@@ -36,21 +37,5 @@ struct ImageMounts {
         try SystemCommand.run(
             "ctr", ["--address", endpoint, "--namespace", "k8s.io"] + arguments,
             limit: .minutes(2))
-    }
-}
-
-/// References to images in the full form in which the runtime keeps them.
-enum ImageReference {
-    /// With registry, and with a tag where neither tag nor digest is given.
-    static func canonical(_ reference: String) -> String {
-        let first = reference.prefix { $0 != "/" }
-        let hasRegistry = first.count < reference.count
-            && (first.contains(".") || first.contains(":") || first == "localhost")
-        var name = reference
-        if !hasRegistry {
-            name = reference.contains("/") ? "docker.io/\(name)" : "docker.io/library/\(name)"
-        }
-        let last = name.split(separator: "/").last ?? ""
-        return last.contains(":") || last.contains("@") ? name : "\(name):latest"
     }
 }

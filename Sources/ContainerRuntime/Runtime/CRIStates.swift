@@ -65,5 +65,6 @@ extension ImageState {
         self.init(
             id: image.id, repoDigests: image.repoDigests, sizeBytes: image.size,
             user: image.hasUid ? image.uid.value : nil, userName: image.username)
+        tags = image.repoTags
     }
 }

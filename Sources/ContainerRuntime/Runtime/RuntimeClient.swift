@@ -23,6 +23,7 @@ package final class RuntimeClient: Sendable {
     let usesSystemd: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
     /// The name of its pause image, once known.
     let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
+    let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
     /// The path of the runtime's socket.
     let endpoint: String
     let connection: GRPCClient<Transport>
@@ -124,7 +125,7 @@ package final class RuntimeClient: Sendable {
     private static func lane(of request: RuntimeRequest) -> Lane {
         switch request {
         case .imageStatus, .containerStatus, .listState, .readTail, .listImages, .statistics,
-            .rotateLogs, .readVolumeFile:
+            .rotateLogs, .readVolumeFile, .cancelWarmImage:
             .look
         case .runSandbox, .removeSandbox, .createContainer, .startContainer, .removeContainer,
             .removeImage, .updateResources:
@@ -133,7 +134,7 @@ package final class RuntimeClient: Sendable {
         case .stopSandbox, .stopContainer, .signalContainer, .httpGet, .tcpConnect, .grpcHealth,
             .prepare, .removePodDirectory, .mountImage, .configureCgroups, .csi:
             .wait
-        case .pullImage: .pull
+        case .pullImage, .warmImage: .pull
         }
     }
 
@@ -147,12 +148,12 @@ package final class RuntimeClient: Sendable {
         switch request {
         case .runSandbox(let sandbox):
             return .sandbox(try await runSandbox(sandbox, options))
-        case .stopSandbox(let id):
-            try await stopSandbox(id, options)
-        case .removeSandbox(let id):
-            try await removeSandbox(id, options)
-        case .imageStatus(let image):
-            return .image(try await imageStatus(image, options))
+        case .stopSandbox(let id): try await stopSandbox(id, options)
+        case .removeSandbox(let id): try await removeSandbox(id, options)
+        case .imageStatus(let image): return .image(try await imageStatus(image, options))
+        case .warmImage(let number, let image, let credentials):
+            return .image(try await warmImage(number, image, credentials, options))
+        case .cancelWarmImage(let number): cancelWarmImage(number)
         case .pullImage(let image, let credentials):
             return .image(try await pullImage(image, credentials, options))
         case .createContainer(let id, let container, let sandbox):

@@ -48,6 +48,9 @@ extension Kubelet.RuntimeError {
                 return .imageNameInvalid
             }
             if error.code == .notFound { return .imageNotFound }
+            if registryDenials.contains(where: { error.message.contains($0) }) {
+                return .permissionDenied
+            }
         }
         switch error.code {
         case .notFound: return .notFound
@@ -64,6 +67,11 @@ extension Kubelet.RuntimeError {
             return error.message.contains("no space left on device") ? .noSpace : .other
         }
     }
+
+    /// containerd reports a registry's 401 and 403 as unknown errors with these words.
+    private static let registryDenials: [String] = [
+        "401 Unauthorized", "403 Forbidden", "access denied", "authorization failed",
+    ]
 
     /// The names of gRPC's codes as its Go implementation prints them and users know them.
     private static let goNames = [

@@ -42,7 +42,7 @@ package enum DisruptionController: Controller {
     }
 
     /// A budget without a selector has no Pods; one with an empty selector has all.
-    private static func selects(_ budget: ObjectRecord, _ labels: [String: String]) -> Bool {
+    static func selects(_ budget: ObjectRecord, _ labels: [String: String]) -> Bool {
         budget.spec["selector"].map { LabelSelector($0).matches(labels) } ?? false
     }
 

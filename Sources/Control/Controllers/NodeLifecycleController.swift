@@ -93,6 +93,9 @@ package enum NodeLifecycleController: Controller {
         guard node.ready != "Unknown" else {
             let age = since.map { max(.zero, context.wall - $0) } ?? podsDelay
             guard age >= podsDelay else { return result.requeue(after: podsDelay - age) }
+            result.events += state.pods(onNode: node.name).compactMap {
+                state.waitingEvent(for: $0, component: component)
+            }
             return markPods(of: node, in: state, context, &result)
         }
         // Two views of one machine must not write in turns without pause.
@@ -132,12 +135,14 @@ package enum NodeLifecycleController: Controller {
             result.proposals.compactMap { proposal -> ObjectKey? in
                 if case .delete(let key, _, _, _) = proposal.write { key } else { nil }
             })
-        let condition: JSON = [
-            "type": "Ready", "status": "False",
-            "lastTransitionTime": .string(context.wall.rfc3339),
-        ]
         for pod in state.pods(onNode: node.name)
-        where pod.isReady && state.isActive(pod) && !going.contains(pod.key) {
+        where !pod.failover.isMarkedLost && pod.nodeName != nil && state.isActive(pod)
+            && !going.contains(pod.key)
+        {
+            var condition: JSON = [
+                "type": "Ready", "status": "False", "reason": .string(Pod.nodeLostReason),
+            ]
+            if pod.isReady { condition["lastTransitionTime"] = .string(context.wall.rfc3339) }
             result.propose(
                 .patchStatus(pod.key, uid: pod.uid, ["conditions": [condition]]),
                 why: "its machine does not answer the mesh",
@@ -158,10 +163,10 @@ extension NodeLifecycleController {
         else { return }
         let taints: [Taint] = state.wantedTaints(of: node)
         for pod in state.pods(onNode: node.name)
-        where !pod.isRunning && state.isActive(pod) && state.mayOverlap(pod)
-            && state.record(pod.key)?.controller?.keepsReplicas == true
+        where !pod.isRunning && state.isActive(pod)
+            && FailoverClass(of: pod, in: state).policy == .replace
             && Scheduler.untolerated(taints, by: pod.pod.tolerations)
-            && Pinning.obstacle(of: pod, in: state) == nil
+            && Pinning(of: pod, in: state).obstacle == nil
         {
             result.propose(
                 .delete(pod.key, uid: pod.uid, gracePeriodSeconds: nil),

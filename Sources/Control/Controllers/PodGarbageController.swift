@@ -66,7 +66,18 @@ package enum PodGarbageController: Controller {
     ) {
         var grace: Int64? = 0
         let isNodeAlive = pod.nodeName.map(state.isMachineAlive) ?? false
-        if state.isFenced(pod) || (isNodeAlive && state.mustStopBeforeRemoval(pod)) {
+        let failover: FailoverClass = FailoverClass(of: pod, in: state)
+        if !failover.isFenced, !isNodeAlive, !pod.isFinished, !failover.exclusiveVolumes.isEmpty {
+            let message: String =
+                "Node \(pod.nodeName ?? "") was deleted, but this Pod is not fenced and may still "
+                + "write to its volumes, so they stay attached. Once the machine is off, run "
+                + "\"kubectl delete pod --force --namespace \(pod.key.namespace) \(pod.key.name)\""
+            return result.events.append(
+                EventDraft(
+                    about: pod.key, uid: pod.uid, isWarning: true, reason: "VolumeNotDetached",
+                    message: message, component: "pod-garbage-collector"))
+        }
+        if failover.isFenced || (isNodeAlive && failover.mustStopBeforeRemoval) {
             let wait = state.fenceTime(of: pod, context)
             if let wait, wait > .zero { return result.requeue(after: wait) }
             if wait == nil {

@@ -66,6 +66,7 @@ enum PodTemplate {
         }
         // A Pod with this annotation may exceed a quota, so a template cannot set it.
         metadata["annotations"]?[Pod.replacesAnnotation] = JSON?.none
+        metadata["annotations"]?[PodOrigin.annotation] = JSON?.none
         metadata["ownerReferences"] = [owner.controllerReference]
         return [
             "apiVersion": "v1", "kind": "Pod", "metadata": metadata,

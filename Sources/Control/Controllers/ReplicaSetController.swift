@@ -72,7 +72,14 @@ private struct Replicas {
                 } else {
                     let unreplaced = replicas.compactMap { $0.unreplaced(in: state, &result) }
                     missing += Int64(unreplaced.count)
-                    create(missing, replacing: unreplaced, of: set, context, &result)
+                    var originals: [PodOrigin] = unreplaced.map { PodOrigin(after: $0.pod) }
+                    let pods: [PodRecord] = members.filter { !$0.isFinished }
+                    if missing == 0, pods.count == replicas.count,
+                        let origin = Respread.next(of: set, pods, in: state, context, &result)
+                    {
+                        (missing, originals) = (1, [origin])
+                    }
+                    create(missing, replacing: originals, of: set, in: state, context, &result)
                     let surplus = replicas.flatMap { $0.settle(in: state, context, &result) }
                     delete(surplus, of: set, &result)
                 }
@@ -84,17 +91,18 @@ private struct Replicas {
 
     /// - Parameter originals: the Pods in whose place the first new ones are created.
     private func create(
-        _ missing: Int64, replacing originals: [PodRecord], of set: ObjectRecord,
-        _ context: ControlContext, _ result: inout Reconciliation
+        _ missing: Int64, replacing originals: [PodOrigin], of set: ObjectRecord,
+        in state: ClusterState, _ context: ControlContext, _ result: inout Reconciliation
     ) {
         guard missing > 0 else { return }
         let limit = context.refusals > 0 ? 1 : context.configuration.burstMax
         let template = PodTemplate.pod(of: set)
+        let origins: [PodOrigin] = originals + (state.failover.origins[set.uid] ?? []).reversed()
         for index in 0..<Int(min(missing, Int64(limit))) {
-            var document = template
+            var document = Pod(template).with(origin: origins.dropFirst(index).first).json
             if index < originals.count {
                 document[path: ["metadata", "annotations", Pod.replacesAnnotation]] =
-                    .string(originals[index].key.name)
+                    .string(originals[index].pod)
             }
             result.propose(
                 .create(.pods, document), why: "fewer Pods than replicas",

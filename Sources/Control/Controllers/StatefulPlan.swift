@@ -130,11 +130,10 @@ struct StatefulPlan {
         let isOld = isRolling && ordinal < start + partition
         let revision = isOld ? current : update
         let name = identity.name
+        let pod = identity.pod(RevisionHistory.template(of: revision), revision: revision.key.name)
+        let origin: PodOrigin? = state.failover.origins[set.uid]?.first { $0.pod == name }
         result.propose(
-            .create(
-                .pods,
-                identity.pod(
-                    RevisionHistory.template(of: revision), revision: revision.key.name)),
+            .create(.pods, Pod(pod).with(origin: origin).json),
             why: "the set has no \(name)",
             event: event(
                 "SuccessfulCreate",

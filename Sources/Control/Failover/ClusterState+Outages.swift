@@ -17,26 +17,21 @@ extension ClusterState {
     /// Whether the Pod is a replica on a failed Node that may be replaced before it is evicted.
     /// It does not count for the placement of other Pods, for budgets or for autoscalers.
     func isDisplaced(_ pod: PodRecord) -> Bool {
-        guard let outage = outage(of: pod), let kind = owner(of: pod)?.key.resource else {
-            return false
-        }
-        return (kind == .replicaSets || kind == .replicationControllers)
-            && hasDefaultToleration(pod, of: outage.taint) && mayOverlap(pod)
+        guard let outage = outage(of: pod), owner(of: pod) != nil,
+            outage.node.isShuttingDown || hasDefaultToleration(pod, of: outage.taint)
+        else { return false }
+        return FailoverClass(of: pod, in: self).policy == .replace
     }
 
-    /// Whether a successor may start while the Pod perhaps still runs.
-    func mayOverlap(_ pod: PodRecord) -> Bool {
-        let deployment = owner(of: pod)?.controller.flatMap { record(uid: $0.uid) }
-        guard !isNumbered(pod), deployment?.spec["strategy"]?["type"]?.string != "Recreate" else {
-            return false
-        }
-        return lastingClaims(of: pod).allSatisfy { AccessModes.areShared($0.accessModes) }
+    func isOnNodeShuttingDown(_ pod: PodRecord) -> Bool {
+        pod.nodeName.flatMap(node(named:))?.isShuttingDown ?? false
     }
 
-    /// The PVCs that a successor of the Pod would use, too.
-    func lastingClaims(of pod: PodRecord) -> [ClaimRecord] {
-        pod.claims.filter { !pod.hasEphemeralClaims || !ClaimRecord.isEphemeral($0, in: pod.pod) }
-            .compactMap(claim)
+    /// For how long the Node has been Ready without a break; nil while it is not.
+    func uptime(ofNode name: String, _ context: ControlContext) -> Span? {
+        guard !isMachineAway(name), let ready = record(.node(name))?.trueCondition("Ready")
+        else { return nil }
+        return age(of: ready.transitionTime ?? WallTime(seconds: 0), onMachine: name, context)
     }
 
     /// How much longer the verdict on the Pod's Node may cause only what can be undone; nil when
@@ -51,6 +46,10 @@ extension ClusterState {
     func age(of taint: Taint, on node: NodeRecord, _ context: ControlContext) -> Span? {
         let written = node.taints.first { $0.key == taint.key && $0.effect == taint.effect }
         let added = written?.json["timeAdded"].time ?? context.wall
+        // The taint of a shutdown is as old as the whole cluster was off.
+        guard taint.key != WellKnownTaint.notReady else {
+            return age(of: added, onMachine: node.name, context)
+        }
         guard taint.key == WellKnownTaint.unreachable else {
             return max(.zero, context.wall - added)
         }
@@ -69,7 +68,7 @@ extension ClusterState {
     /// have jumped, or differ from the writer's, so the monotonic clock bounds it.
     private func age(of time: WallTime, onMachine name: String, _ context: ControlContext) -> Span {
         let age = context.wall - time
-        guard let since = machines[name]?.since else { return max(.zero, age) }
+        let since: Instant = machines[name]?.since ?? leadsSince
         return age < .zero ? context.now - since : min(age, context.now - since)
     }
 }

@@ -22,8 +22,9 @@ struct Eviction {
     {
         let isGraceful = kind == .graceful
         if isGraceful || state.isHeld(pod) { mark(context, &result) }
-        result.propose(
-            .delete(pod.key, uid: pod.uid, gracePeriodSeconds: isGraceful ? nil : 0),
+        result.move(
+            pod, as: kind == .fenced ? PodOrigin(after: pod.pod) : nil,
+            gracePeriodSeconds: isGraceful ? nil : 0,
             why: isGraceful
                 ? "it does not tolerate a taint of its Node" : "its node is unreachable")
         if kind == .fenced {
@@ -72,14 +73,17 @@ extension Eviction {
         let isLost = state.isMachineLost(node.name)
         // An operator vouches that nothing runs on the lost node.
         let isOutOfService = isLost && taints.contains { $0.key == WellKnownTaint.outOfService }
+        let failover: FailoverClass = FailoverClass(of: pod, in: state)
         // A node whose daemon said goodbye fences like one that is cut off.
-        if state.isMachineAway(node.name), !isOutOfService, state.isFenced(pod) {
+        if state.isMachineAway(node.name), !isOutOfService, failover.policy == .fence,
+            failover.isFenced
+        {
             guard let wait = state.fenceTime(of: pod, context) else { return nil }
             self.init(pod: pod, kind: .fenced, wait: wait)
             return
         }
         // A Pod that is not fenced keeps its name and volumes until its kubelet has stopped it.
-        let isForced = isOutOfService || (isLost && !state.mustStopBeforeRemoval(pod))
+        let isForced = isOutOfService || (isLost && !failover.mustStopBeforeRemoval)
         guard isForced || !pod.isBeingDeleted else { return nil }
         var wait = taints.compactMap { Self.wait(of: pod, for: $0, on: node, in: state, context) }
             .min()
@@ -105,11 +109,12 @@ extension Eviction {
         return tolerated - age
     }
 
-    private static func toleration(
+    /// How long the Pod tolerates the taint; nil for ever.
+    static func toleration(
         of pod: PodRecord, for taint: Taint, in state: ClusterState, _ context: ControlContext
     ) -> Span? {
         if state.hasDefaultToleration(pod, of: taint) {
-            return pod.isBeingDeleted && state.mayOverlap(pod)
+            return pod.isBeingDeleted && FailoverClass(of: pod, in: state).mayRunTwice
                 ? context.configuration.replacedEvictionDelay : .seconds(Toleration.defaultSeconds)
         }
         // Of several that match the first decides (`GetMatchingTolerations`).

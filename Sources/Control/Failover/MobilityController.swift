@@ -2,9 +2,9 @@ import Base
 import JSON
 package import Objects
 
-/// Keeps the condition `podmesh.io/Movable` (``Mobility``) of StatefulSet Pods and of replicas with
-/// an exclusive CSI volume, which decides whether they are fenced. It does not change while the
-/// Pod's node is away and could not learn of it.
+/// Keeps the condition `podmesh.io/Movable` (``Mobility``) of Pods that must not run twice, which
+/// decides whether they are fenced. It does not change while the Pod's node is away and could not
+/// learn of it.
 package enum MobilityController: Controller {
     /// How often a Pod is checked whose mobility depends on Pods outside its StatefulSet.
     private static let recheckPeriod: Span = .seconds(30)
@@ -17,23 +17,28 @@ package enum MobilityController: Controller {
             let pod = state.pod(change.key)
             guard let known = pod ?? change.oldPod, known.nodeName != nil else { return [] }
             guard let set = change.record?.controller, set.kind == Resource.statefulSets.kind else {
-                return known.mobility == nil && known.claims.isEmpty ? [] : [change.key]
+                return known.failover.override != nil
+                    || FailoverClass(of: known, in: state).needsMobility ? [change.key] : []
             }
             let hasMoved = change.old != nil && change.oldPod?.nodeName != pod?.nodeName
             guard hasMoved, Pinning.dependsOnOtherPods(known) else { return [change.key] }
             return state.pods(controlledBy: set.uid).map(\.key)
+        case .deployments where change.old?.isRecreated == false && change.new?.isRecreated == true:
+            return state.records(.replicaSets, controlledBy: change.new?.uid ?? "")
+                .flatMap { state.pods(controlledBy: $0.uid) }.map(\.key)
         case .nodes:
             if let old = change.old, let new = change.new,
                 Pinning.areAlike(NodeRecord(old), NodeRecord(new))
             {
                 return []
             }
-            return subjects(in: state)
+            return Array(state.failover.classified)
         case .csiNodes:
             func drivers(_ record: ObjectRecord?) -> [String] {
                 CSINode(record?.json ?? [:]).drivers.map(\.name)
             }
-            return drivers(change.old) == drivers(change.new) ? [] : subjects(in: state)
+            return drivers(change.old) == drivers(change.new)
+                ? [] : Array(state.failover.classified)
         case .persistentVolumes:
             let claim = change.record.flatMap { VolumeRecord($0).claim }
             return claim.map { state.pods(using: $0).map(\.key) } ?? []
@@ -42,25 +47,25 @@ package enum MobilityController: Controller {
         }
     }
 
-    /// All Pods that may need the condition.
-    private static func subjects(in state: ClusterState) -> [ObjectKey] {
-        state.records(.statefulSets).flatMap { state.pods(controlledBy: $0.uid) }.map(\.key)
-            + state.csiVolumesByName.keys.flatMap(state.users(ofVolume:)).map(\.pod.key)
-    }
-
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let record = state.pod(key), state.isActive(record),
-            state.isNumbered(record) || state.needsFencingForVolumes(record),
-            let node = record.nodeName, state.isMachineAlive(node)
+        guard let pod = state.pod(key)?.withDocument, state.isActive(pod),
+            let node = pod.nodeName, state.isMachineAlive(node)
         else { return .nothing }
-        let pod = record.withDocument
+        let failover: FailoverClass = FailoverClass(of: pod, in: state)
         var result = Reconciliation()
+        if let override = pod.failover.override, override != failover.policy {
+            let reason: String = failover.obstacle(in: state)?.reason ?? "it must not run twice"
+            result.events.append(
+                EventDraft(
+                    about: key, uid: pod.uid, isWarning: true, reason: "FailoverOverrideIgnored",
+                    message: "The Pod's failover class is \(failover.policy.rawValue), not "
+                        + "\(override.rawValue): \(reason)", component: "node-controller"))
+        }
+        guard failover.needsMobility else { return result }
         if Pinning.dependsOnOtherPods(pod) { result.requeue(after: recheckPeriod) }
-        let obstacle =
-            pod.pod.isOfStatefulSet || state.needsFencingForVolumes(pod)
-            ? Pinning.obstacle(of: pod, in: state) : "no controller would replace it"
+        let obstacle: String? = failover.obstacle(in: state)?.reason
         let wanted: Mobility =
             switch pod.mobility {
             case _ where obstacle != nil: .pinned

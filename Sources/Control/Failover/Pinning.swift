@@ -5,57 +5,68 @@ import Objects
 ///
 /// Only lasting constraints count. Whether the other Nodes are healthy or full right now says
 /// little about the moment of a failover.
-enum Pinning {
-    /// What ties the Pod to its Node; nil when nothing does.
-    static func obstacle(of record: PodRecord, in state: ClusterState) -> String? {
-        guard state.template(of: record)?.nodeName == nil else {
-            return "its template sets spec.nodeName"
-        }
-        let pod = record.withDocument
-        let nodes = state.sortedNodes
-        let volumes = state.lastingClaims(of: pod).compactMap(state.volume(of:))
-        let tolerations = pod.pod.tolerations
-        let drivers: DriverRules = DriverRules(of: pod, in: state)
-        var topology = TopologyRules(of: pod, in: state)
+struct Pinning {
+    private let pod: PodRecord
+    private let state: ClusterState
+    private let volumes: [VolumeRecord]
+    private let tolerations: [Toleration]
+    private let drivers: DriverRules
+    /// Without the Pod itself.
+    private var topology: TopologyRules
+
+    /// In the order in which they are checked.
+    private static let order: [FailoverObstacle] = [
+        .onlyNode, .volumes, .drivers, .affinity, .taints, .resources, .topology,
+    ]
+
+    init(of record: PodRecord, in state: ClusterState) {
+        pod = record.withDocument
+        self.state = state
+        volumes = state.lastingClaims(of: pod).compactMap(state.volume(of:))
+        tolerations = pod.pod.tolerations
+        drivers = DriverRules(of: pod, in: state)
+        topology = TopologyRules(of: pod, in: state)
         if let home = pod.nodeName.flatMap(state.node(named:)) {
             topology.count(pod, on: home, -1, for: pod, in: state)
         }
-        func obstacle(on node: NodeRecord) -> Obstacle? {
-            guard volumes.allSatisfy({ $0.isReachable(from: node) && $0.isInZone(of: node) })
-            else { return .volumes }
-            guard drivers.missingDriver(on: node) == nil else { return .drivers }
-            guard NodeAffinity.allows(pod.pod, on: node) else { return .affinity }
-            guard !Scheduler.untolerated(lasting(state.effectiveTaints(of: node)), by: tolerations)
-            else { return .taints }
-            guard !pod.hostPorts.contains(where: state.ledger(node.name).hostPorts.clash),
-                Scheduler.shortages(of: node, NodeLedger(), for: pod).isEmpty
-            else { return .resources }
-            return topology.refusal(of: node) == nil ? nil : .topology
-        }
-        // The first Node that fits ends the search; otherwise the one that got furthest says why.
-        var furthest: Obstacle = .volumes
-        for node in nodes where node.name != pod.nodeName {
-            guard let obstacle = obstacle(on: node) else { return nil }
-            furthest = max(furthest, obstacle)
-        }
-        return nodes.count < 2 && furthest == .volumes
-            ? "the cluster has no other node" : furthest.text
     }
 
-    /// In the order in which they are checked.
-    private enum Obstacle: Comparable {
-        case volumes, drivers, affinity, taints, resources, topology
-
-        var text: String {
-            switch self {
-            case .volumes: "no other node can reach its volumes"
-            case .drivers: "no other node has the CSI drivers of its volumes"
-            case .affinity: "no other node matches its node selector or affinity"
-            case .taints: "the other nodes are cordoned or have taints that it does not tolerate"
-            case .resources: "no other node has its host ports or the resources that it requests"
-            case .topology: "its Pod affinity or topology spread constraints allow no other node"
-            }
+    /// What ties the Pod to its Node; nil when nothing does.
+    var obstacle: FailoverObstacle? {
+        guard state.template(of: pod)?.nodeName == nil else { return .nodeName }
+        // The first Node that fits ends the search; otherwise the one that got furthest says why.
+        var furthest: Int = 0
+        for node in state.sortedNodes where node.name != pod.nodeName {
+            guard let obstacle = obstacle(on: node) else { return nil }
+            furthest = max(furthest, Self.order.firstIndex(of: obstacle) ?? 0)
         }
+        return Self.order[furthest]
+    }
+
+    /// Whether another Node allows a successor, and has room for one right now.
+    func fits(on node: NodeRecord) -> Bool {
+        node.name != pod.nodeName && node.pressureTaints.isEmpty && obstacle(on: node) == nil
+            && Scheduler.shortages(of: node, state.ledger(node.name), for: pod).isEmpty
+    }
+
+    /// The one of these Nodes that the scheduler would choose for a successor.
+    func best(of nodes: [NodeRecord]) -> NodeRecord? {
+        let positions: [Int] = nodes.compactMap { state.nodeTable.positions[$0.name] }
+        return Scheduler.best(of: positions, for: pod, topology, in: state)
+            .map { state.sortedNodes[$0] }
+    }
+
+    private func obstacle(on node: NodeRecord) -> FailoverObstacle? {
+        guard volumes.allSatisfy({ $0.isReachable(from: node) && $0.isInZone(of: node) })
+        else { return .volumes }
+        guard drivers.missingDriver(on: node) == nil else { return .drivers }
+        guard NodeAffinity.allows(pod.pod, on: node) else { return .affinity }
+        guard !Scheduler.untolerated(Self.lasting(state.effectiveTaints(of: node)), by: tolerations)
+        else { return .taints }
+        guard !pod.hostPorts.contains(where: state.ledger(node.name).hostPorts.clash),
+            Scheduler.shortages(of: node, NodeLedger(), for: pod).isEmpty
+        else { return .resources }
+        return topology.refusal(of: node) == nil ? nil : .topology
     }
 
     /// Whether two versions of a Node differ in nothing that could pin a Pod.

@@ -45,7 +45,7 @@ struct Replica {
     /// The Pod that needs a replacement now, if any.
     func unreplaced(in state: ClusterState, _ result: inout Reconciliation) -> PodRecord? {
         guard let last = pods.last, pods.allSatisfy(state.isDisplaced) else { return nil }
-        guard Pinning.obstacle(of: last, in: state) != nil else { return last }
+        guard Pinning(of: last, in: state).obstacle != nil else { return last }
         result.requeue(after: Self.recheckPeriod)
         return nil
     }
@@ -58,8 +58,15 @@ struct Replica {
             return []
         }
         let ready = pods.first { $0.isReady && !state.isDisplaced($0) }
+        if ready == nil, state.node(of: pods[first]) != nil {
+            for pod in pods[..<first] { announceHandover(of: pod, in: state, context, &result) }
+        }
         for pod in pods[..<first] where ready != nil {
-            guard let wait = state.reprieve(of: pod, context) else { continue }
+            // A shutdown is no false alarm.
+            let isCertain: Bool = state.isOnNodeShuttingDown(pod)
+            guard let wait = isCertain ? Span.zero : state.reprieve(of: pod, context) else {
+                continue
+            }
             guard wait <= .zero else {
                 result.requeue(after: wait)
                 continue
@@ -69,10 +76,28 @@ struct Replica {
                 .propose(in: state, context, &result)
         }
         let (oldest, later) = (pods[first], Array(pods[(first + 1)...]))
+        if let new = later.first, new.failover.origin?.target != nil {
+            return Respread.settle(oldest, new, in: state, context, &result) + later.dropFirst()
+        }
         guard !later.isEmpty, !oldest.isReady else { return later }
         let wait = state.recoveryTime(of: oldest, context)
         guard wait > .zero else { return pods[first...].filter { $0 !== ready ?? oldest } }
         result.requeue(after: wait)
         return later.filter { state.node(of: $0) == nil }
+    }
+
+    /// Tells a node that shuts down that it is worth keeping the Pod running.
+    private func announceHandover(
+        of pod: PodRecord, in state: ClusterState, _ context: ControlContext,
+        _ result: inout Reconciliation
+    ) {
+        guard pod.isReady, state.isOnNodeShuttingDown(pod), !pod.pod.isHandingOver else { return }
+        var condition: Condition = Condition(
+            type: "DisruptionTarget", status: "True", reason: Pod.handoverReason,
+            message: "The node is shutting down; the Pod runs until its replacement is Ready")
+        condition.json["lastTransitionTime"] = .string(context.wall.rfc3339)
+        result.propose(
+            .patchStatus(pod.key, uid: pod.uid, ["conditions": [condition.json]]),
+            why: "its replacement is starting")
     }
 }

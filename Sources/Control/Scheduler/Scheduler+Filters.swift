@@ -38,6 +38,10 @@ extension Scheduler {
         if let reason: String = pod.pod.missingDevices {
             return refusal("node(s) cannot provide devices (\(reason))")
         }
+        // It would be replaced again, without end.
+        if node.isShuttingDown, pod.failover.origin != nil {
+            return refusal("node(s) were shutting down")
+        }
         let tolerations = pod.pod.tolerations
         if node.isUnschedulable {
             let taint = Taint(key: WellKnownTaint.unschedulable, effect: "NoSchedule")

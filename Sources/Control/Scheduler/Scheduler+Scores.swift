@@ -9,6 +9,24 @@ extension Scheduler {
         static let podAffinity: Int64 = 2
     }
 
+    /// Where a successor is sure to start: on the Node that it was created for, where its
+    /// predecessor ran, or where its images are. All of the Nodes for other Pods.
+    static func preferred(
+        among positions: [Int], for pod: PodRecord, in table: NodeTable
+    ) -> [Int] {
+        guard let origin = pod.failover.origin else { return positions }
+        // A Pod may tolerate the taints of the very Node that it is to leave.
+        let ready: [Int] = positions.filter {
+            table.loads[$0].isOpen || table.nodes[$0].ready == "True"
+        }
+        if let home = table.positions[origin.target ?? origin.node], ready.contains(home) {
+            return [home]
+        }
+        let images: [String] = pod.pod.images.map(\.reference)
+        let warm: [Int] = ready.filter { table.nodes[$0].hasImages(images) }
+        return [warm, ready].first { !$0.isEmpty } ?? positions
+    }
+
     /// The Node with the highest score; of equals the one with fewer Pods, then the first by name.
     /// Nodes are positions in ``NodeTable``. A score that is the same for all is left out.
     static func best(

@@ -104,7 +104,10 @@ package enum Scheduler: Controller {
             var result = Reconciliation()
             // Marked before it is bound, it is fenced from its start, and can leave a node that
             // dies before it could confirm anything.
-            if pod.mobility == nil, state.needsFencingForVolumes(pod) {
+            if pod.mobility == nil, !pod.claims.isEmpty, !pod.pod.isOfStatefulSet,
+                case let failover = FailoverClass(of: pod, in: state),
+                failover.policy == .fence, !failover.exclusiveVolumes.isEmpty
+            {
                 result.propose(
                     Mobility.movable.write(on: pod.pod, at: context.wall.rfc3339),
                     why: "it has an exclusive volume")
@@ -141,12 +144,12 @@ package enum Scheduler: Controller {
         return state.reprieve(of: original, context) ?? .seconds(1)
     }
 
-    private enum Decision {
+    enum Decision {
         case node(String)
         case unschedulable(Explain)
     }
 
-    private static func decide(
+    static func decide(
         _ pod: PodRecord, _ volumes: VolumeRules, in state: ClusterState
     ) -> Decision {
         let table: NodeTable = state.nodeTable
@@ -170,7 +173,8 @@ package enum Scheduler: Controller {
         where table.positions[chosen].map(feasible.contains) ?? false {
             return .node(chosen)
         }
-        if let best = best(of: feasible, for: pod, topology, in: state) {
+        let preferred: [Int] = preferred(among: feasible, for: pod, in: table)
+        if let best = best(of: preferred, for: pod, topology, in: state) {
             return .node(table.nodes[best].name)
         }
         for node in named.map({ table.nodes[$0] }) {

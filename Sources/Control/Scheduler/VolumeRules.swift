@@ -20,7 +20,7 @@ struct VolumeRules {
     /// For the open claims whose drivers report their capacity.
     private var capacities: [ObjectKey: CapacityRule] = [:]
     /// A Pod on a silent node that may still write to one of the exclusive volumes.
-    private var writer: PodRecord?
+    private(set) var writer: PodRecord?
     /// The Pod has no volume that could keep it from a Node.
     let isEmpty: Bool
 
@@ -35,7 +35,8 @@ struct VolumeRules {
             if let claim = state.claim(key) { take(claim, pod) }
         }
         // No VolumeAttachment stands in the way where the driver needs none.
-        writer = state.exclusiveVolumes(of: pod).flatMap { state.users(ofVolume: $0.name) }
+        writer = (isEmpty ? [] : FailoverClass(of: pod, in: state).exclusiveVolumes)
+            .flatMap { state.users(ofVolume: $0.name) }
             .map(\.pod).first { $0.nodeName.map(state.isMachineAway) ?? false }
         for claim in open { capacities[claim.key] = CapacityRule(for: claim, in: state) }
         open.sort { ($0.request, $0.key) < ($1.request, $1.key) }

@@ -16,6 +16,7 @@ package struct ClusterState: Sendable {
     private(set) var nodeTable: NodeTable = NodeTable()
     /// How many Pods of each controller's UID are on each Node, neither finished nor being deleted.
     private(set) var replicaCounts: [String: [String: Int]] = [:]
+    var failover: FailoverIndex = FailoverIndex()
 
     /// All keys, by type and namespace.
     private var keys: [Resource: [String: Set<ObjectKey>]] = [:]
@@ -67,7 +68,7 @@ package struct ClusterState: Sendable {
     /// When lost machines had their last contact, at most.
     private var contacts: [String: Instant] = [:]
     /// The same of machines that nobody has mentioned: those were in contact with no leader since.
-    private var leadsSince = Instant.distantFuture
+    private(set) var leadsSince = Instant.distantFuture
 
     /// A type within a namespace.
     private struct Scope: Hashable {
@@ -338,7 +339,9 @@ extension ClusterState {
         if let old { unindex(old) }
         objects[key] = record
         index(record, object)
-        return ObjectChange(key: key, old: old, new: record, oldPod: oldPod)
+        let change = ObjectChange(key: key, old: old, new: record, oldPod: oldPod)
+        failover.follow(change, pods[key])
+        return change
     }
 
     mutating func remove(_ key: ObjectKey) -> ObjectChange? {
@@ -349,7 +352,9 @@ extension ClusterState {
         if key.resource == .nodes { nodeTable.remove(key.name) }
         departing.remove(old.uid)
         assumed[key] = nil
-        return ObjectChange(key: key, old: old, new: nil, oldPod: oldPod)
+        let change = ObjectChange(key: key, old: old, new: nil, oldPod: oldPod)
+        failover.follow(change, nil)
+        return change
     }
 
     private mutating func index(_ record: ObjectRecord, _ object: StoredObject) {

@@ -18,6 +18,10 @@ package struct NodeRecord: Sendable, Equatable {
     package let pressureTaints: [String]
     /// The sizes of the images that it has, by each of their names.
     let images: [String: Int64]
+    /// It may have more images, which are smaller.
+    let isImageListFull: Bool
+    let warmImageSpace: Int64?
+    let isShuttingDown: Bool
     /// Its daemon has announced a restart, which extends the leases of its Pods.
     let isRestarting: Bool
     let hasWatchdog: Bool
@@ -50,6 +54,14 @@ package struct NodeRecord: Sendable, Equatable {
             for name in image["names"].strings { sizes[name] = size }
         }
         images = sizes
+        isImageListFull = node.json["status"]?["images"]?.array?.count ?? 0 >= Node.imagesMax
+        warmImageSpace = node.warmImageSpace
+        isShuttingDown = node.isShuttingDown
+    }
+
+    /// - Parameter references: see ``PodImage/reference``.
+    func hasImages(_ references: [String]) -> Bool {
+        references.allSatisfy { images[$0] != nil }
     }
 }
 

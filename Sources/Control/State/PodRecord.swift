@@ -35,6 +35,7 @@ package final class PodRecord: Sendable {
     /// The name of the replica in whose place it was created.
     let replaces: String?
     let mobility: Mobility?
+    let failover: FailoverFields
     /// Which of its tolerations look like those that admission adds.
     let defaultTolerations: DefaultTolerations
 
@@ -68,6 +69,7 @@ package final class PodRecord: Sendable {
         affinity = AffinityTerms(of: pod)
         replaces = pod.replaces
         mobility = pod.mobility
+        failover = FailoverFields(pod)
         defaultTolerations = DefaultTolerations(of: pod)
         claims = ClaimRecord.keys(of: pod)
         hasEphemeralClaims = pod.volumes.contains { $0["ephemeral"] != nil }
@@ -85,6 +87,7 @@ package final class PodRecord: Sendable {
     package var uid: String { record.uid }
     package var labels: [String: String] { record.labels }
     package var isBeingDeleted: Bool { record.isBeingDeleted }
+    var controller: OwnerReference? { record.controller }
 
     /// The whole document, read anew each time unless it is kept.
     package var pod: Pod { document ?? Pod(record.json) }
@@ -109,6 +112,7 @@ package final class PodRecord: Sendable {
         affinity = other.affinity
         replaces = other.replaces
         mobility = other.mobility
+        failover = other.failover
         defaultTolerations = other.defaultTolerations
         claims = other.claims
         hasEphemeralClaims = other.hasEphemeralClaims

@@ -63,7 +63,7 @@ package enum AttachController: Controller {
                 result.events += progress(of: attachment, for: user)
             } else if holders.contains(node) {
                 continue
-            } else if holders.isEmpty || AccessModes.areShared(user.volume.volume.accessModes) {
+            } else if holders.isEmpty || users.allSatisfy({ shares($0, in: state) }) {
                 holders.insert(node)
                 attach(user, to: node, in: state, &result)
             } else {
@@ -76,6 +76,13 @@ package enum AttachController: Controller {
             }
         }
         return result
+    }
+
+    /// Whether the volume may be attached to other nodes while this Pod uses it.
+    private static func shares(_ user: User, in state: ClusterState) -> Bool {
+        let volume: VolumeRecord = user.volume.volume
+        return AccessModes.areShared(volume.accessModes)
+            || volume.claim.flatMap(state.claim)?.isExclusive(to: user.pod) == false
     }
 
     private static func attach(

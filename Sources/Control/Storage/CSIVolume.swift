@@ -45,12 +45,6 @@ extension ClusterState {
         pod.claims.compactMap(claim).compactMap(csiVolume(of:))
     }
 
-    /// The CSI volumes that the Pod must have left before a successor may use them.
-    func exclusiveVolumes(of pod: PodRecord) -> [CSIVolume] {
-        lastingClaims(of: pod).filter { !AccessModes.areShared($0.accessModes) }
-            .compactMap(csiVolume(of:))
-    }
-
     /// The bound Pods that use a volume, or may still. Being deleted does not mean stopped.
     func users(ofVolume name: String) -> [(pod: PodRecord, volume: CSIVolume)] {
         (csiVolumesByName[name] ?? []).sorted().compactMap { record($0) }

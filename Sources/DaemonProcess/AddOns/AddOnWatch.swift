@@ -40,6 +40,7 @@ struct AddOnWatch {
         fields[.loadBalancer] = configuration.loadBalancer.isEnabled?.description
         fields[.pool] = pool.isEmpty ? nil : pool.joined(separator: ",")
         fields[.traefik] = configuration.addOns.isTraefikEnabled?.description
+        fields[.respread] = configuration.control.isRespreadEnabled?.description
         core = AddOnCore(
             node: configuration.name.text,
             settings: SettingsPublisher(node: configuration.name.text, fields: fields),

@@ -147,7 +147,8 @@ enum RequestSamples {
         case .respond(let response): return judge(response)
         case .commit(let commit):
             return judge(commit.response.finish(at: Revision(server.store.revision.number + 1)))
-        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip, .ask:
+        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip,
+            .failover, .ask:
             return .accepted
         }
     }

@@ -30,12 +30,21 @@ struct ImageAccess: Sendable, Equatable {
         "\(configuration.podRoot).images"
     }
 
-    func allows(_ image: String, to holder: Set<String>) -> Bool {
-        secrets[image].map { !$0.isDisjoint(with: holder) } ?? true
+    func allows(_ image: ImageState, to holder: Set<String>) -> Bool {
+        secrets.isEmpty || image.names.allSatisfy { secrets[$0]?.isDisjoint(with: holder) != true }
+    }
+
+    /// Restricts an image by its name before it is pulled: the result of that pull may get lost.
+    mutating func reserve(_ name: String, for used: Set<String>) {
+        guard !used.isEmpty, secrets[name] == nil else { return }
+        // Open to nobody, as the registry has not accepted these logins yet.
+        (secrets[name], isUnwritten) = ([], true)
     }
 
     /// - Parameter used: the Secrets whose logins were tried; none when there were none.
-    mutating func notePull(of image: String, with used: Set<String>) {
+    mutating func notePull(of pulled: ImageState, with used: Set<String>) {
+        let image: String = pulled.id
+        for name in pulled.repoDigests + pulled.tags { secrets[name] = nil }
         guard !used.isEmpty else {
             secrets[image] = nil
             return
@@ -107,9 +116,14 @@ extension KubeletCore {
         return true
     }
 
-    mutating func noteImageAccess(
-        _ pulls: [(image: String, secrets: Set<String>)], _ out: inout Outbox<KubeletEffect>
+    mutating func notePulls(
+        _ pulls: [(image: ImageState, secrets: Set<String>)], _ now: Instant,
+        _ out: inout Outbox<KubeletEffect>
     ) {
+        // The leader chooses standby nodes by what Nodes list.
+        for pull in pulls where !node.images.contains(where: { $0.names == pull.image.names }) {
+            images.nextAt = now
+        }
         let before = imageAccess.secrets
         for pull in pulls { imageAccess.notePull(of: pull.image, with: pull.secrets) }
         guard imageAccess.secrets != before else { return }

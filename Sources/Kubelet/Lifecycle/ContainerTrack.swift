@@ -73,6 +73,8 @@ struct ContainerTrack: Sendable {
     var image = ImageProgress.unknown
     /// The name that ``image`` is about.
     var imageAsked = ""
+    /// What to run if the pull under way does not deliver.
+    var fallback: ImageFallback?
     var waiting: Waiting?
     var stop: Stop?
     var isPostStartPending = false

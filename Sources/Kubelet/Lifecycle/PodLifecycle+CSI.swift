@@ -9,7 +9,7 @@ extension PodLifecycle {
     func csiDemand(_ turn: PodTurn) -> CSIDemand {
         let isKnown: Bool = stage == .active && turn.sources.knows(needs)
         var intent: CSIDemand.Intent = .keep
-        if stage != .active || turn.lease == .lost || turn.csi.isRevoked {
+        if stage != .active || turn.lease == .lost || turn.csi.isRevoked || suspension != nil {
             if hasStopped { intent = stage == .active ? .yield : .release }
         } else if isKnown, turn.lease.isHeld, volumes.prepared != nil, volumes.missing == nil,
             needs.tokens.allSatisfy({ tokens[$0] != nil })
@@ -22,7 +22,7 @@ extension PodLifecycle {
     }
 
     /// No process of the Pod runs, and none can start.
-    private var hasStopped: Bool {
+    var hasStopped: Bool {
         (sandbox.phase == .none || sandbox.phase == .stopped) && !hasRunningContainers
             && !isStarting && !mustSeeList && strays.isEmpty
     }

@@ -53,7 +53,8 @@ extension PodLifecycle {
         let policy = source["pullPolicy"]?.string ?? "IfNotPresent"
         switch (step, result) {
         case (.inspecting, .success(.image(let found))):
-            let isEnough = found != nil
+            let secrets: Set<String> = pullSecrets(image, turn)
+            let isEnough = found.map { turn.imageAccess.allows($0, to: secrets) } == true
                 && (policy != "Always" || turn.configuration.acceptsPresentImages)
             if isEnough {
                 mount(image, name, volume, &turn)
@@ -70,7 +71,11 @@ extension PodLifecycle {
                 take(
                     .pulling, name, .pullImage(image: image, credentials: credentials), &turn)
             }
-        case (.pulling, .success): mount(image, name, volume, &turn)
+        case (.pulling, .success(let response)):
+            if case .image(let pulled?) = response {
+                turn.pulls.append((pulled, pullSecrets(image, turn)))
+            }
+            mount(image, name, volume, &turn)
         case (.pulling, .failure(let error)):
             for index in waitingContainers(for: name) {
                 containers[index].image = .unknown

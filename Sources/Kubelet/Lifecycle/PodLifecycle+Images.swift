@@ -6,6 +6,8 @@ extension PodLifecycle {
     /// Asks whether the image is there; seldom while a pull would come too soon after the last.
     mutating func advanceImage(_ index: Int, _ turn: inout PodTurn) {
         let container = containers[index]
+        // The result of an abandoned pull must not be taken for that of another image.
+        guard container.hasAskedForImage || !isInFlight(.pullImage(container.name)) else { return }
         if container.isInImageBackOff(turn.instant) {
             beginImageBackOff(index, &turn)
             guard let lookAt = container.imageLookAt, lookAt <= turn.instant else { return }
@@ -20,7 +22,9 @@ extension PodLifecycle {
         warnOfMissingSecrets(&turn)
         containers[index].image = .inspecting
         containers[index].imageAsked = image
-        send(.inspectImage(container.name), .imageStatus(image: image), &turn)
+        let earlier: String? = mayBePresent(container, turn) ? nil : earlierImage(of: container)
+        containers[index].fallback = earlier.map { ImageFallback(reference: $0) }
+        send(.inspectImage(container.name), .imageStatus(image: earlier ?? image), &turn)
     }
 
     private func warnOfMissingSecrets(_ turn: inout PodTurn) {
@@ -56,7 +60,7 @@ extension PodLifecycle {
         switch result {
         case .success(.image(let image?))
         where mayBePresent(container, turn)
-            && turn.imageAccess.allows(image.id, to: pullSecrets(name, turn)):
+            && turn.imageAccess.allows(image, to: pullSecrets(name, turn)):
             containers[index].noteImage(image)
             turn.note(
                 "Pulled",
@@ -69,8 +73,9 @@ extension PodLifecycle {
             refuseImage(index, "ErrImageNeverPull", text, event: "ErrImageNeverPull", &turn)
         case .success(.image) where container.isInImageBackOff(turn.instant):
             containers[index].imageLookAt = turn.instant + turn.limits.imageLookPeriod
-        case .success(.image):
+        case .success(.image(let found)):
             containers[index].image = .pulling(since: turn.instant)
+            prepareFallback(index, found, turn)
             turn.note("Pulling", "Pulling image \"\(name)\"", container: container)
             let credentials = PullCredentials.credentials(
                 for: name, pod: pod, sources: turn.sources)
@@ -94,7 +99,7 @@ extension PodLifecycle {
     }
 
     /// The Pod's Secrets that have a login for an image.
-    private func pullSecrets(_ image: String, _ turn: PodTurn) -> Set<String> {
+    func pullSecrets(_ image: String, _ turn: PodTurn) -> Set<String> {
         PullCredentials.secrets(for: image, pod: pod, sources: turn.sources)
     }
 
@@ -114,15 +119,17 @@ extension PodLifecycle {
         _ index: Int, _ result: Result<RuntimeResponse, RuntimeError>, _ turn: inout PodTurn
     ) {
         let container = containers[index]
-        var since = turn.instant
-        if case .pulling(let start) = container.image { since = start }
+        if case .success(.image(let image?)) = result {
+            turn.pulls.append((image, pullSecrets(container.imageAsked, turn)))
+        }
+        // The container may have started with its fallback.
+        guard case .pulling(let since) = container.image else { return }
         containers[index].image = .unknown
         guard stage == .active, container.hasAskedForImage else { return }
         let name = container.spec.image
         switch result {
         case .success(.image(let image?)):
             containers[index].noteImage(image)
-            turn.pulls.append((image.id, pullSecrets(name, turn)))
             let time = GoDuration.text(.milliseconds((turn.instant - since).milliseconds))
             turn.note(
                 "Pulled",
@@ -130,6 +137,8 @@ extension PodLifecycle {
                     + "Image size: \(image.sizeBytes) bytes.",
                 container: container)
         case .failure(let error):
+            let isRejected: Bool = error.code == .imageNotFound || error.code == .permissionDenied
+            if !isRejected, fallBack(index, because: error.message, &turn) { return }
             noteFailedPull(index, name, error.message, &turn)
         case .success:
             noteFailedPull(

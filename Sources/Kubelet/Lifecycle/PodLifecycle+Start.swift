@@ -52,6 +52,7 @@ extension PodLifecycle {
             advanceSandbox(&turn)
             return
         }
+        guard suspension == nil else { return advanceSuspension(&turn) }
         if let activeDeadline, activeDeadline <= turn.instant {
             let message = "Pod was active on the node longer than the specified deadline"
             turn.note("DeadlineExceeded", message)
@@ -341,6 +342,7 @@ extension PodLifecycle {
     }
 
     private mutating func advanceStart(_ index: Int, _ turn: inout PodTurn) {
+        endWaitForPull(index, &turn)
         let container = containers[index]
         guard container.stop == nil, container.retry.isDue(turn.instant),
             container.holdUntil.map({ $0 <= turn.instant }) ?? true,

@@ -130,6 +130,7 @@ extension PodLifecycle {
     /// applications, and then for the sidecars that started later, until the grace period is over
     /// (`terminationOrdering`).
     mutating func stopContainers(graceSeconds: Int64, _ turn: inout PodTurn) {
+        guard drainedAt <= turn.instant else { return }
         let deadline = stage == .terminating
             ? terminationDeadline ?? turn.instant : turn.instant + .seconds(max(0, graceSeconds))
         var isSidecarsTurn = !containers.contains { $0.role != .sidecar && $0.isRunning }

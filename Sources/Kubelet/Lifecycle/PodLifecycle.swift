@@ -53,6 +53,10 @@ struct PodLifecycle: Sendable {
     var disruption: String?
     /// Less grace than the Pod's own for a Pod that was made to end.
     var finishingGrace: Int64?
+    /// By when its containers are to have stopped for the node's shutdown, which the Pod outlives.
+    var suspension: Instant?
+    /// No container is stopped before this, so that all nodes can drop the Pod's endpoints.
+    var drainedAt: Instant = .zero
     var needs: PodNeeds
     var sandbox = SandboxTrack()
     var lastAddresses: [String] = []
@@ -149,6 +153,7 @@ struct PodLifecycle: Sendable {
             let grace = fresh.metadata.deletionGracePeriodSeconds
                 ?? fresh.terminationGracePeriodSeconds
             if stage != .terminating, stage != .removed {
+                beginDrain(turn)
                 beginTermination(graceSeconds: grace, &turn)
             } else if let graceBefore, grace < graceBefore {
                 shortenGrace(to: grace, &turn)
@@ -178,6 +183,7 @@ struct PodLifecycle: Sendable {
             shortenGrace(to: turn.limits.gracePeriodMinSeconds, &turn)
         } else if stage != .removed {
             turn.marks.append("pod force-deleted")
+            beginDrain(turn)
             beginTermination(graceSeconds: turn.limits.gracePeriodMinSeconds, &turn)
         }
         advance(&turn)
@@ -272,6 +278,7 @@ struct PodLifecycle: Sendable {
             earliest = earliest.map { min($0, instant) } ?? instant
         }
         consider(cleanup.at)
+        consider(drainedAt)
         consider(report.retry.at)
         consider(resize.retry.at)
         guard stage != .finished, stage != .removed else { return earliest }
@@ -308,7 +315,7 @@ extension ContainerTrack {
                 candidates += probes.map(\.nextAt)
                 candidates.append(attachableAt(limits))
             } else {
-                candidates.append(holdUntil)
+                candidates += [holdUntil, fallback?.deadline]
                 if hasExited, let end = instance?.endedAt {
                     candidates.append(restartBackOff.mayRetry(after: end))
                 }

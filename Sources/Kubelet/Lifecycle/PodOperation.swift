@@ -105,6 +105,8 @@ struct PodTurn {
     var csi: CSISupply = CSISupply()
     /// Nobody else has to end before the Pod starts.
     var hasRoom = true
+    /// The machine is shutting down, and there is time to drain Pods.
+    var isDraining: Bool = false
     /// What is set aside for the Pod's user namespace.
     var users: UserRange?
     var imageAccess = ImageAccess()
@@ -118,7 +120,7 @@ struct PodTurn {
     var tokens: [TokenRequest] = []
     var marks: [String] = []
     /// Images that were pulled, and the Secrets whose logins were tried.
-    var pulls: [(image: String, secrets: Set<String>)] = []
+    var pulls: [(image: ImageState, secrets: Set<String>)] = []
     /// The Pod does not know what the runtime holds and must see a list before it goes on.
     var wantsList = false
 

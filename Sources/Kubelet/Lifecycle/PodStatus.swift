@@ -143,6 +143,7 @@ extension PodLifecycle {
         if phase == "Failed" || failure?.reason == "DeadlineExceeded" {
             return (false, ("PodFailed", nil))
         }
+        guard suspension == nil else { return (false, (Pod.nodeShutdownReason, nil)) }
         let unready = containers.filter {
             ($0.role == .application || $0.role == .sidecar) && !$0.isReady
         }

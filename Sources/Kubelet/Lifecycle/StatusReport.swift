@@ -34,14 +34,6 @@ struct ConditionTimes: Sendable {
     }
 }
 
-extension Pod {
-    /// What was told of its containers, of every kind.
-    var containerStatuses: [JSON] {
-        ["initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses"]
-            .flatMap { status[$0]?.array ?? [] }
-    }
-}
-
 /// A container's identifier as statuses have it, behind the name of the runtime.
 enum ReportedID {
     private static let prefix = "containerd://"

@@ -24,6 +24,8 @@ struct NodeReporter: Sendable {
 
     /// What the machine has, as it was last listed.
     var images: [ImageState] = [] { didSet { if images != oldValue { isStale = true } } }
+    /// The names of images that are listed however small they are.
+    var warmImages: Set<String> = [] { didSet { isStale = true } }
     var pressures: [Pressure] = [] { didSet { if pressures != oldValue { isStale = true } } }
 
     /// Nil until the daemon has said whether the Node exists.
@@ -276,7 +278,9 @@ struct NodeReporter: Sendable {
     private var imageList: [JSON] {
         let named = images.filter { !$0.tags.isEmpty || !$0.repoDigests.isEmpty }
         let ordered = named.sorted { ($1.sizeBytes, $0.id) < ($0.sizeBytes, $1.id) }
-        return ordered.prefix(limits.nodeImagesMax).map { image in
+        let warm: [ImageState] = ordered.dropFirst(limits.nodeImagesMax)
+            .filter { !warmImages.isDisjoint(with: $0.names) }
+        return (Array(ordered.prefix(limits.nodeImagesMax)) + warm).map { image in
             [
                 "names": .array((image.repoDigests + image.tags).prefix(5).map { .string($0) }),
                 "sizeBytes": .integer(Int64(clamping: image.sizeBytes)),
@@ -317,7 +321,7 @@ struct NodeReporter: Sendable {
     /// Why the machine takes no Pods, nil when it does.
     private var notReadyMessage: String? {
         if isReady { return nil }
-        if isShuttingDown { return "node is shutting down" }
+        if isShuttingDown { return Node.shutdownMessage }
         if !isRuntimeReady || !runtimeMessage.isEmpty { return runtimeMessage }
         if let relistMessage { return relistMessage }
         if let hostProblem { return hostProblem }

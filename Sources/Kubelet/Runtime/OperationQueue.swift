@@ -18,6 +18,8 @@ struct OperationQueue: Sendable {
         (pulls.running.count, sandboxes.running.count, others.running.count)
     }
 
+    var hasPulls: Bool { !pulls.running.isEmpty || !pulls.waiting.isEmpty }
+
     mutating func add(_ ticket: Ticket, _ request: RuntimeRequest, for operation: PodOperation) {
         if operation.isPull {
             pulls.waiting.append((ticket, request, false))

@@ -21,6 +21,10 @@ package enum RuntimeRequest: Sendable, Equatable {
     /// `PullImage` with one login after the other until the registry takes one, or without any,
     /// then `ImageStatus` → `.image`.
     case pullImage(image: String, credentials: [RegistryCredential])
+    /// The same in the background. Numbers ascend, and one such pull runs at a time.
+    indirect case warmImage(number: UInt64, image: String, credentials: [RegistryCredential])
+    /// Makes that pull fail, also if it has not begun → `.done`.
+    case cancelWarmImage(number: UInt64)
 
     /// `ListImages` → `.images`.
     case listImages
@@ -90,6 +94,7 @@ package enum RuntimeRequest: Sendable, Equatable {
         switch self {
         case .runSandbox: .minutes(4)
         case .pullImage: .minutes(30)
+        case .warmImage: .minutes(180)
         case .stopContainer(_, let grace): .minutes(2) + .seconds(max(0, grace))
         case .execSync(_, _, let timeout), .tcpConnect(_, _, let timeout),
             .grpcHealth(_, _, _, let timeout):
@@ -139,7 +144,7 @@ package struct RuntimeError: Error, Sendable, Equatable, CustomStringConvertible
         case deadline
         /// ENOSPC or EDQUOT.
         case noSpace
-        /// EACCES, EPERM or EROFS.
+        /// EACCES, EPERM or EROFS; or a registry rejects the credentials.
         case permissionDenied
         /// The registry, or the machine, has no such image.
         case imageNotFound

@@ -100,6 +100,8 @@ extension World {
         if SimulatedCluster.volumeApplications.contains(pod.metadata.labels["app"] ?? "") {
             return false
         }
+        // An earlier outage has put it here, so it may be spread again at any time.
+        if let origin = pod.origin, origin.target == nil { return false }
         let isPinned =
             pod.nodeSelector["kubernetes.io/hostname"] != nil
             || pod.volumes.contains { $0["persistentVolumeClaim"] != nil }

@@ -55,6 +55,9 @@ package enum Fault: Sendable, Hashable {
     case stallAllDisks(for: Span)
     /// The fencing guard gets no new orders.
     case failGuard(MachineSelector, for: Span)
+    case failRegistry(for: Span)
+    /// An orderly shutdown of the machine, and a boot.
+    case reboot(MachineSelector, downFor: Span)
     /// A new machine joins.
     case join
     /// An orderly stop with goodbye, and a start; for good when `downFor` is nil.
@@ -77,6 +80,7 @@ package enum Fault: Sendable, Hashable {
     case undelay(Int)
     case freeDisk(Int)
     case repairGuard(Int)
+    case repairRegistry
     case stepClock(Int, by: Span)
     case replace(Int)
     case loseSyncedOf(Int, downFor: Span, triesLeft: Int)

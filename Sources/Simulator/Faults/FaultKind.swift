@@ -29,6 +29,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case clockSkew = "calendar wrong"
     case clockJump = "calendar jump"
     case longPowerOff = "long power-off"
+    case reboot
+    case registryOutage = "registry outage"
     // Membership.
     case join, leave
     case orderlyRestart = "orderly restart"

@@ -170,6 +170,8 @@ extension FaultPlan {
         { .longPowerOff(days: Int64(100 + $0.below(700))) },
         { .stallAllDisks(for: short(&$0) * 4) },
         { .failGuard(target(&$0), for: short(&$0) * 4) },
+        { .failRegistry(for: short(&$0) * 4) },
+        { .reboot(target(&$0), downFor: short(&$0)) },
         { _ in .join },
         { .leave(target(&$0), downFor: $0.chance(0.6) ? short(&$0) : nil) },
         { .remove(target(&$0)) },

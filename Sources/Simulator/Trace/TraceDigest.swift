@@ -62,7 +62,7 @@ enum TraceDigest {
         case .beginWatch(let ticket, _), .endWatch(let ticket), .openStream(let ticket, _),
             .issueToken(let ticket, _), .issuePodToken(let ticket, _), .answerCall(let ticket, _),
             .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
-            .watchGossip(let ticket),
+            .watchGossip(let ticket), .forecastFailover(let ticket, _),
             .serveOpenIDKeys(let ticket), .scan(let ticket, _), .barrierPassed(let ticket, _),
             .gatherUsage(let ticket, _, _), .sign(let ticket, _), .callWebhook(let ticket, _),
             .probeExtension(let ticket, _):
@@ -104,10 +104,11 @@ enum TraceDigest {
             .containerStatus(let id), .stopSandbox(let id), .removeSandbox(let id),
             .signalContainer(let id, _), .updateResources(let id, _), .removeImage(let id):
             digest.mix(id)
-        case .imageStatus(let image), .pullImage(let image, _): digest.mix(image)
+        case .imageStatus(let image), .pullImage(let image, _), .warmImage(_, let image, _):
+            digest.mix(image)
         case .listState, .execSync, .httpGet, .tcpConnect, .prepare, .removePodDirectory,
             .readTail, .grpcHealth, .listImages, .statistics, .rotateLogs, .readVolumeFile,
-            .mountImage, .configureCgroups, .csi:
+            .mountImage, .configureCgroups, .csi, .cancelWarmImage:
             digest.mix(2)
         }
     }

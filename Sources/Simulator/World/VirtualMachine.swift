@@ -42,6 +42,7 @@ final class VirtualMachine {
     var isDamaged = false
     /// When the daemon that was told to end starts again; nil for never.
     var returnsAfter: Span?
+    var isRebooting: Bool = false
     /// When the last snapshot that is being written will be.
     var snapshotsWrittenAt = Instant.zero
     /// The daemon's goodbye is out; it may end.

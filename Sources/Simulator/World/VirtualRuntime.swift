@@ -25,6 +25,10 @@ package struct RuntimeKnobs: Sendable {
     package var presentImages: Set<String> = ["busybox"]
     /// Images that a pull brings.
     package var registryImages: Set<String> = ["httpd"]
+    /// Those that take longer to pull than ``pullMax``, unless their layers are there.
+    package var pullTimes: [String: Span] = [:]
+    /// How many outages the registry is in. Pulls then time out.
+    var registryOutages: Int = 0
 
     package init() {}
 }
@@ -40,6 +44,8 @@ package struct VirtualRuntime: Sendable {
         var ignoresTerm: Bool
         /// The target paths of the CSI volumes that it mounts.
         var csiPaths: [String]
+        /// The node-local data that it mounts.
+        var dataPaths: [String]
 
         package var isLive: Bool { state.phase == .running }
     }
@@ -55,7 +61,7 @@ package struct VirtualRuntime: Sendable {
     private(set) var coverage = FaultCoverage()
     /// The range that Pods get their addresses from.
     package var podCIDR: IPv4Network?
-    private var images: Set<String> = []
+    private var images: VirtualImages = VirtualImages()
     private var lastID = 0
     private var lastAddress: UInt64 = 1
     private let number: Int
@@ -154,16 +160,8 @@ package struct VirtualRuntime: Sendable {
                 containers[container.state.id] = nil
             }
             return .success(.done)
-        case .imageStatus(let image):
-            let isPresent = knobs.presentImages.contains(image) || images.contains(image)
-            return .success(.image(isPresent ? Self.image(image) : nil))
-        case .pullImage(let image, _):
-            guard knobs.registryImages.contains(image) else {
-                return .failure(
-                    RuntimeError(.imageNotFound, "rpc error: code = NotFound desc = \(image)"))
-            }
-            images.insert(image)
-            return .success(.image(Self.image(image)))
+        case .imageStatus, .pullImage, .warmImage, .cancelWarmImage, .listImages, .removeImage:
+            return images.perform(request, knobs)
         case .createContainer(let sandbox, let wanted, _):
             return create(wanted, in: sandbox, wall, knobs, &random)
         case .startContainer(let id, _): return start(id, wall)
@@ -188,13 +186,10 @@ package struct VirtualRuntime: Sendable {
             return .success(.state(state))
         case .execSync: return .success(.execution(exitCode: 0, output: []))
         case .httpGet: return .success(.http(statusCode: 200, body: []))
-        case .listImages:
-            let present = knobs.presentImages.union(images).sorted()
-            return .success(.images(present.map(Self.image)))
-        case .removeImage(let id):
-            images = images.filter { Self.image($0).id != id }
-            return .success(.done)
-        case .statistics: return .success(.statistics(MachineStatistics(time: wall)))
+        case .statistics:
+            var statistics = MachineStatistics(time: wall)
+            statistics.imageFileSystem = VirtualImages.disk
+            return .success(.statistics(statistics))
         case .grpcHealth: return .success(.health(status: "SERVING"))
         case .prepare(let steps):
             for case .directory(let path, _, _) in steps where path.hasPrefix(Self.podLogRoot) {
@@ -223,7 +218,9 @@ package struct VirtualRuntime: Sendable {
         case .runSandbox, .stopSandbox:
             return random.span(from: knobs.sandboxMin, to: knobs.sandboxMax)
         case .startContainer: return random.span(from: knobs.startMin, to: knobs.startMax)
-        case .pullImage: return random.span(from: knobs.pullMin, to: knobs.pullMax)
+        case .pullImage(let image, _), .warmImage(_, let image, _):
+            return images.pullTime(of: image, knobs)
+                ?? random.span(from: knobs.pullMin, to: knobs.pullMax)
         case .stopContainer(let id, let grace):
             guard let container = containers[id], container.isLive else { return knobs.callMin }
             if container.ignoresTerm { return .seconds(max(0, grace)) + knobs.startMin }
@@ -278,7 +275,7 @@ package struct VirtualRuntime: Sendable {
         }
         let id = makeID("container")
         // Like containerd, a container's status names its image by the repository's digest.
-        let image: ImageState = Self.image(String(wanted.image.trimmingPrefix("sha256:")))
+        let image: ImageState = VirtualImages.state(String(wanted.image.trimmingPrefix("sha256:")))
         let state = ContainerState(
             id: id, sandboxID: sandboxID, name: wanted.name, attempt: wanted.attempt,
             phase: .created, createdAt: wall, image: wanted.userImage,
@@ -288,7 +285,8 @@ package struct VirtualRuntime: Sendable {
             state: state, podName: sandbox.podName, podUID: sandbox.podUID,
             program: ContainerProgram(command: wanted.command),
             ignoresTerm: random.chance(knobs.ignoresTerm),
-            csiPaths: wanted.mounts.map(\.hostPath).filter { $0.hasPrefix(CSIMountPoint.root) })
+            csiPaths: wanted.mounts.map(\.hostPath).filter { $0.hasPrefix(CSIMountPoint.root) },
+            dataPaths: wanted.mounts.map(\.hostPath).filter { $0.hasPrefix(LocalDataChecker.root) })
         return .success(.container(id: id))
     }
 
@@ -322,21 +320,15 @@ package struct VirtualRuntime: Sendable {
         return "\(kind)-\(number)-\(padding)\(digits)"
     }
 
-    private static func image(_ name: String) -> ImageState {
-        ImageState(
-            id: "sha256:\(name)", repoDigests: ["docker.io/library/\(name)@sha256:1"],
-            sizeBytes: 1_000_000)
-    }
-
     private static func changes(_ request: RuntimeRequest) -> Bool {
         switch request {
         case .runSandbox, .stopSandbox, .removeSandbox, .pullImage, .createContainer,
             .startContainer, .stopContainer, .signalContainer, .updateResources,
-            .removeContainer, .prepare, .removePodDirectory, .mountImage, .csi:
+            .removeContainer, .prepare, .removePodDirectory, .mountImage, .csi, .warmImage:
             true
         case .imageStatus, .containerStatus, .listState, .execSync, .httpGet, .tcpConnect,
             .grpcHealth, .readTail, .listImages, .removeImage, .statistics,
-            .rotateLogs, .readVolumeFile, .configureCgroups:
+            .rotateLogs, .readVolumeFile, .configureCgroups, .cancelWarmImage:
             false
         }
     }

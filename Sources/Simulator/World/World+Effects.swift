@@ -40,8 +40,7 @@ extension World {
             let isWritten = machine.disk.write(bytes, at: offset)
             let answer: DaemonInput =
                 isWritten ? .snapshotWritten(ticket) : .snapshotRefused(metadata)
-            queue.add(
-                .input(machine: number, life: life, answer), at: now + syncTime(machine))
+            queue.add(.input(machine: number, life: life, answer), at: now + syncTime(machine))
         case .installSnapshot(let metadata):
             save(metadata, machine.disk.incoming, machine, isInstall: true)
         case .readSnapshot(let ticket, let metadata, let offset, let countMax):
@@ -59,6 +58,7 @@ extension World {
         // The clients of a simulation speak to the API.
         case .answerCall: break
         case .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
+            .forecastFailover(let ticket, _),
             .serveOpenIDKeys(let ticket), .watchGossip(let ticket), .gatherUsage(let ticket, _, _):
             answer(ticket, .response(APIResponse(code: 200, body: [])))
         case .measureUsage(let contacts):
@@ -286,6 +286,7 @@ extension World {
         let rule =
             ContainerChecker.doubles(of: container.podName, on: machines)
             ?? volumeRule(starting: container, on: machine)
+            ?? checkers.localData.noteStart(of: container, on: machine)
             ?? checkers.restarts.noteStart(
                 pod: container.podName, uid: container.podUID, container: container.state.name)
         if let rule { return fail(rule) }

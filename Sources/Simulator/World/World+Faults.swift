@@ -64,7 +64,8 @@ extension World {
         case .stallDisk, .fillDisk, .flipBit, .loseDisk, .loseSynced, .join, .leave, .remove,
             .rotate:
             hitDiskOrMembers(fault)
-        case .wrongClock, .longPowerOff, .stallAllDisks, .failGuard: hitHost(fault)
+        case .wrongClock, .longPowerOff, .stallAllDisks, .failGuard, .failRegistry, .reboot:
+            hitHost(fault)
         default: end(fault)
         }
     }
@@ -199,6 +200,7 @@ extension World {
                 after: period)
         case .undelay(let number): network.delay(number, by: .zero)
         case .freeDisk(let number): machines[number].disk.isFull = false
+        case .repairRegistry: plan.runtime.registryOutages -= 1
         case .repairGuard(let number): machines[number].hasGuardFailed = false
         case .stepClock(let number, let span): stepClock(of: machines[number], by: span)
         case .replace(let number): replace(number)

@@ -18,6 +18,13 @@ extension World {
             guard let number = target(selector, nil, "guard writes fail") else { return }
             machines[number].hasGuardFailed = true
             schedule(.repairGuard(number), after: span)
+        case .failRegistry(let span):
+            noteFault(.registryOutage, "the registry is down")
+            plan.runtime.registryOutages += 1
+            schedule(.repairRegistry, after: span)
+        case .reboot(let selector, let span):
+            guard let number = target(selector, .reboot) else { return }
+            leave(number, downFor: span, isReboot: true)
         default: return
         }
     }

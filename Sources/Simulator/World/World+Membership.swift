@@ -26,15 +26,17 @@ extension World {
     /// The daemon is told to end in order (SIGTERM).
     /// - Parameter span: when it starts again; nil when the machine is switched off for good, which
     ///   ends its Pods first.
-    package func leave(_ number: Int, downFor span: Span?) {
+    package func leave(_ number: Int, downFor span: Span?, isReboot: Bool = false) {
         let machine = machines[number]
         guard machine.isRunning else { return }
         trace.note(span == nil ? "leaves" : "is stopped in order", machine.name.text, at: now)
         machine.returnsAfter = span
+        machine.isRebooting = isReboot
         if span == nil { machine.isLost = true }
-        schedule(.endGoodbye(number, life: machine.life), after: Self.goodbyeLimit)
-        guard span == nil else { return give(.leave, to: machine) }
-        let grace = Self.goodbyeLimit.scaled(by: 0.5)
+        let limit: Span = Self.goodbyeLimit * (isReboot ? 4 : 1)
+        schedule(.endGoodbye(number, life: machine.life), after: limit)
+        guard span == nil || isReboot else { return give(.leave, to: machine) }
+        let grace = limit.scaled(by: 0.5)
         give(.kubelet(.shutdown(grace: grace, criticalGrace: .zero)), to: machine)
     }
 
@@ -42,7 +44,10 @@ extension World {
     func finishGoodbye(_ machine: VirtualMachine) {
         machine.hasSaidGoodbye = false
         endDaemon(machine.number)
-        if let span = machine.returnsAfter {
+        if let span = machine.returnsAfter, machine.isRebooting {
+            crash(machine.number)
+            schedule(.boot(machine.number), after: span)
+        } else if let span = machine.returnsAfter {
             coverage.note(.orderlyRestart)
             schedule(.startDaemon(machine.number, life: machine.life), after: span)
         } else {

@@ -262,6 +262,7 @@ package final class World {
         arm(machine)
         if machine.hasSaidGoodbye { return finishGoodbye(machine) }
         if checkers.outages.isDue(at: now) { checkOutage() }
+        if checkers.localData.isDue(at: now) { checkLocalData() }
         if let rule = checkers.afterStep(machine, glance, of: machines, at: now) { fail(rule) }
     }
 

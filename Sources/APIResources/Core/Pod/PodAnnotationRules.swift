@@ -20,6 +20,7 @@ enum PodAnnotationRules {
     static func validate(_ pod: JSON, _ v: inout Validation) {
         guard let annotations = pod["metadata"]?["annotations"] else { return }
         validateProfiles(pod, &v)
+        validateFailover(annotations, &v)
         if let value = annotations[mirror], (pod["spec"] ?? [:]).text("nodeName").isEmpty {
             v.at("annotations") { v in
                 v.at(key: mirror) {
@@ -35,11 +36,25 @@ enum PodAnnotationRules {
         guard annotations != old else { return }
         v.at("metadata") { v in
             refuseChanges(annotations ?? [:], old ?? [:], &v)
+            if annotations?[FailoverPolicy.annotation] != old?[FailoverPolicy.annotation] {
+                validateFailover(annotations ?? [:], &v)
+            }
             // What is wrong from before keeps nobody from changing the rest.
             guard let cost = annotations?[deletionCost], !isCost(cost),
                 old?[deletionCost].map(isCost) ?? true
             else { return }
             refuse(cost, &v)
+        }
+    }
+
+    private static func validateFailover(_ annotations: JSON, _ v: inout Validation) {
+        guard let value = annotations[FailoverPolicy.annotation],
+            value.string.flatMap(FailoverPolicy.init) == nil
+        else { return }
+        v.at("annotations") { v in
+            v.at(key: FailoverPolicy.annotation) {
+                $0.invalid(value, "must be replace, fence or wait")
+            }
         }
     }
 

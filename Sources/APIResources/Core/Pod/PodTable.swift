@@ -111,6 +111,12 @@ extension PodTable {
                 restarts = sidecarRestarts
                 readContainers()
             }
+            // What a node that is away has said of its containers is out of date.
+            if let told = Pod(pod).condition("Ready"), !told.isTrue, !Pod(pod).isFinished,
+                told.reason == Pod.nodeLostReason || told.reason == Pod.nodeShutdownReason
+            {
+                (reason, ready) = (told.reason, 0)
+            }
             guard pod["metadata"]?["deletionTimestamp"]?.string != nil else { return }
             if status.text("reason") == "NodeLost" {
                 reason = "Unknown"

@@ -235,6 +235,15 @@ def a_dead_node_and_the_replacements_show_within_a_second():
 
 
 @check
+def the_forecast_warns_of_the_next_failure():
+    browser.find(f'#lost-node [data-key="{SURVIVORS[0]}"]').click()
+    browser.find("#what-if button").send_keys(Keys.ENTER)
+    browser.wait_for("#forecast-summary", f"without {SURVIVORS[0]}, the cluster loses its quorum")
+    browser.wait_for("#forecast", "deployment/web")
+    browser.wait_for("#forecast", "Waits: quorum")
+
+
+@check
 def the_viewer_of_a_namespace_gets_that_and_a_message():
     with another_tab():
         # Its server is dead, and it may not list Nodes to find another.
@@ -256,7 +265,7 @@ def the_viewer_of_a_namespace_gets_that_and_a_message():
 @check
 def nodes_authorize_the_paths_of_the_dashboard():
     lookups = [f"/api/v1/nodes/{name}/proxy/stats/dns/A/web.{SPACE}" for name in SURVIVORS]
-    for path in ["/podmesh/v1/gossip", *lookups]:
+    for path in ["/podmesh/v1/gossip", "/podmesh/v1/failover", *lookups]:
         for user in [f"--kubeconfig={kubeconfig}", "--as=system:anonymous"]:
             kubectl("get", "--raw", path, user, code=1, err="Forbidden", timeout=10)
 

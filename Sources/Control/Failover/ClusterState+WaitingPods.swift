@@ -1,6 +1,19 @@
 import Objects
 
 extension ClusterState {
+    /// Tells a Pod on a lost node why it is not moved.
+    func waitingEvent(for pod: PodRecord, component: String) -> EventDraft? {
+        guard isActive(pod), !pod.belongsToNode,
+            let obstacle = FailoverClass(of: pod, in: self).obstacle(in: self)
+        else { return nil }
+        let message: String =
+            "Waiting for node \(pod.nodeName ?? "") to return: \(obstacle.reason). For a faster "
+            + "failover, \(obstacle.fix)"
+        return EventDraft(
+            about: pod.key, uid: pod.uid, isWarning: true, reason: "FailoverWaiting",
+            message: EventDraft.brief(message), component: component)
+    }
+
     /// Tells a Pod that it cannot run because all nodes that reach one of its volumes are lost.
     func strandedVolumeEvent(for pod: PodRecord, component: String) -> EventDraft? {
         for claim in lastingClaims(of: pod) {
@@ -16,5 +29,12 @@ extension ClusterState {
                 message: EventDraft.brief(message), component: component)
         }
         return nil
+    }
+}
+
+extension PodRecord {
+    /// A DaemonSet's Pod or a static one, which nobody expects to move.
+    var belongsToNode: Bool {
+        controller?.kind == Resource.daemonSets.kind || controller?.kind == Resource.nodes.kind
     }
 }

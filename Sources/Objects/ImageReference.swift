@@ -1,7 +1,7 @@
 /// Whether the text of `image` can name an image (`distribution/reference`).
-enum ImageReference {
+package enum ImageReference {
     /// What is wrong with it, in the words of Docker's parser; nil when it can be asked for.
-    static func fault(in image: String) -> String? {
+    package static func fault(in image: String) -> String? {
         let invalid = "invalid reference format"
         guard !image.isEmpty else { return invalid }
         if image.utf8.count == 64, image.utf8.allSatisfy(isLowerHexadecimal) {
@@ -31,19 +31,41 @@ enum ImageReference {
     }
 
     /// The name by which runtimes list what is pulled as `image`, with its server and its tag.
-    static func full(_ image: String) -> String {
+    package static func full(_ image: String) -> String {
         let (domain, path) = split(image[...])
         let name = domain == nil && !path.contains("/") ? "library/\(path)" : String(path)
         let isTagged = path.contains(":") || path.contains("@")
         return "\(domain ?? "docker.io")/\(name)\(isTagged ? "" : ":latest")"
     }
 
+    /// Without its tag and digest, as runtimes list it.
+    package static func repository(_ image: String) -> String {
+        let (domain, rest) = split(image[...])
+        let path: Substring = rest.prefix { $0 != ":" && $0 != "@" }
+        if let domain, domain != "docker.io", domain != "index.docker.io" {
+            return "\(domain)/\(path)"
+        }
+        return "docker.io/\(path.contains("/") ? "" : "library/")\(path)"
+    }
+
+    package static func digest(_ image: String) -> String? {
+        image.firstIndex(of: "@").map { String(image[$0...].dropFirst()) }
+    }
+
+    /// The name in a Node's `status.images`: a digest takes the place of the tag.
+    package static func listed(_ image: String) -> String {
+        let tag: Substring = split(image[...]).path.drop { $0 != ":" }
+        let version: String? = digest(image).map { "@" + $0 }
+        return repository(image) + (version ?? (tag.isEmpty ? ":latest" : String(tag)))
+    }
+
     /// The host before the first slash, where that part looks like one.
     private static func split(_ text: Substring) -> (domain: Substring?, path: Substring) {
         guard let slash = text.firstIndex(of: "/") else { return (nil, text) }
         let first = text[..<slash]
-        guard first.contains(".") || first.contains(":") || first == "localhost"
-            || first.lowercased() != first
+        guard
+            first.contains(".") || first.contains(":") || first == "localhost"
+                || first.lowercased() != first
         else { return (nil, text) }
         return (first, text[text.index(after: slash)...])
     }
@@ -74,8 +96,9 @@ enum ImageReference {
         var separators = ""
         for byte in text.utf8 {
             if isAlphanumeric(byte) {
-                guard separators.count <= 1 || separators == "__"
-                    || separators.allSatisfy({ $0 == "-" })
+                guard
+                    separators.count <= 1 || separators == "__"
+                        || separators.allSatisfy({ $0 == "-" })
                 else { return false }
                 separators = ""
             } else if "._-".utf8.contains(byte) {

@@ -1,0 +1,25 @@
+import JSON
+import Objects
+
+/// What failover reads of a Pod's document, worked out once per change.
+struct FailoverFields: Sendable {
+    let override: FailoverPolicy?
+    let origin: PodOrigin?
+    let statefulHostPath: String?
+    /// The PVCs that are not mounted read-only.
+    let writtenClaims: [ObjectKey]
+    let isMarkedLost: Bool
+    let hasEndedByShutdown: Bool
+
+    init(_ pod: Pod) {
+        override = pod.failoverOverride
+        origin = pod.origin
+        statefulHostPath = pod.statefulHostPath
+        writtenClaims = pod.volumes.compactMap { volume in
+            ClaimRecord.key(of: volume, in: pod)
+                .flatMap { pod.onlyReads(volume) == true ? nil : $0 }
+        }
+        isMarkedLost = !pod.isReady && pod.condition("Ready")?.reason == Pod.nodeLostReason
+        hasEndedByShutdown = pod.hasEndedByShutdown
+    }
+}

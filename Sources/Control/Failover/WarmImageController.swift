@@ -1,0 +1,155 @@
+import Base
+import JSON
+package import Objects
+
+/// Makes sure that, for each workload that can move, a second node has its images. Where none has,
+/// it names a standby in that node's ``WarmImageList``. A key is the UID of a Pod controller.
+package enum WarmImageController: Controller {
+    /// Nodes fill up and lose images without any change to the workload.
+    private static let recheckPeriod: Span = .seconds(60)
+    /// A standby that reboots is not replaced.
+    private static let absenceMax: Span = .minutes(2)
+    /// Keeps a list well below the size limit of a ConfigMap.
+    private static let workloadsMax: Int = 512
+
+    private static func key(_ uid: String) -> ObjectKey { ObjectKey(.pods, name: uid) }
+
+    package static func keys(
+        affectedBy change: ObjectChange, in state: ClusterState
+    ) -> [ObjectKey] {
+        switch change.key.resource {
+        case .pods:
+            guard let owner = change.record?.controller,
+                change.new == nil
+                    || change.oldPod?.isRunning ?? false != state.pod(change.key)?.isRunning
+            else { return [] }
+            return [key(owner.uid)]
+        case .nodes:
+            guard let old = change.old.map({ Node($0.json) }),
+                let new = change.new.map({ Node($0.json) }), new.warmImageSpace != nil,
+                old.warmImageSpace == nil || old.isUnschedulable != new.isUnschedulable
+            else { return [] }
+            return state.replicaCounts.keys.map(key)
+        case .configMaps where change.old == nil:
+            let node: String? = WarmImageList.node(of: change.key)
+            return node.flatMap { state.failover.warmImages[$0] }?.keys.map(key) ?? []
+        default: return []
+        }
+    }
+
+    package static func reconcile(
+        _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
+    ) -> Reconciliation {
+        let uid: String = key.name
+        guard state.sortedNodes.contains(where: { $0.warmImageSpace != nil }) else {
+            return .nothing
+        }
+        let listed: [String: [WarmImage]] = state.failover.warmImages.compactMapValues { $0[uid] }
+        var result: Reconciliation = Reconciliation()
+        var wanted: [String: [WarmImage]] = [:]
+        if let homes = state.replicaCounts[uid] {
+            result.requeue(after: recheckPeriod)
+            // During a failover the standby stays what it is.
+            let pod: PodRecord? = homes.keys.filter { !state.isMachineAway($0) }.sorted().lazy
+                .flatMap { state.pods(onNode: $0) }
+                .first { $0.controllerUID == uid && $0.isRunning && state.isActive($0) }
+            guard let pod else { return result }
+            if FailoverClass(of: pod, in: state).obstacle(in: state) == nil {
+                wanted = standby(for: pod.withDocument, listed, in: state, context, &result)
+            }
+        }
+        for node in Set(listed.keys).union(wanted.keys).sorted()
+        where listed[node] != wanted[node] {
+            write(wanted[node] ?? [], of: uid, on: node, in: state, &result)
+        }
+        return result
+    }
+
+    /// What the lists should say of the Pod's workload, by node.
+    private static func standby(
+        for pod: PodRecord, _ listed: [String: [WarmImage]], in state: ClusterState,
+        _ context: ControlContext, _ result: inout Reconciliation
+    ) -> [String: [WarmImage]] {
+        guard let images = images(of: pod, in: state) else {
+            result.requeue(after: .seconds(2))
+            return listed
+        }
+        guard !images.isEmpty else { return [:] }
+        let references: [String] = images.map(\.reference)
+        let replicas: [String: Int] = state.replicaCounts[pod.controllerUID ?? ""] ?? [:]
+        let pinning: Pinning = Pinning(of: pod, in: state)
+        func isEligible(_ node: NodeRecord) -> Bool {
+            isPresent(node, in: state, context) && pinning.fits(on: node)
+        }
+        // A node lets only those Secrets use an image with which it has pulled it.
+        let isCovered: Bool = state.sortedNodes.contains {
+            listed[$0.name] == nil && $0.hasImages(references)
+                && (images[0].pullSecrets.isEmpty || replicas[$0.name] != nil) && isEligible($0)
+        }
+        guard !isCovered else { return [:] }
+        let eligible: [NodeRecord] = state.sortedNodes.filter {
+            $0.warmImageSpace != nil && isEligible($0)
+        }
+        let roomy: [NodeRecord] = eligible.filter { node in
+            let missing: Int64 = images.filter { node.images[$0.reference] == nil }
+                .reduce(0) { $0 + $1.diskBytes }
+            let count: Int = state.failover.warmImages[node.name]?.count ?? 0
+            return missing <= node.warmImageSpace ?? 0
+                && (count < workloadsMax || listed[node.name] != nil)
+        }
+        let chosen: NodeRecord? =
+            roomy.first { listed[$0.name] != nil }
+            ?? roomy.first { replicas[$0.name] != nil || $0.hasImages(references) }
+            ?? pinning.best(of: roomy)
+        if let chosen { return [chosen.name: images] }
+        if !eligible.isEmpty {
+            result.events.append(
+                EventDraft(
+                    about: pod.key, uid: pod.uid, isWarning: true, reason: "ImageNotWarm",
+                    message: "No other node has disk space for the Pod's images, so a failover "
+                        + "needs the registry. Free some, or raise kubelet.warmImagesPercent",
+                    component: "node-controller"))
+        }
+        return listed
+    }
+
+    /// Nil while the Pod's node has not reported their sizes.
+    private static func images(of pod: PodRecord, in state: ClusterState) -> [WarmImage]? {
+        guard let home = pod.nodeName.flatMap(state.node(named:)) else { return nil }
+        let unlisted: Int64? = home.isImageListFull ? home.images.values.min() : nil
+        var images: [WarmImage] = []
+        for reference in Set(pod.pod.images.filter(\.isPullable).map(\.reference)).sorted() {
+            guard let size = home.images[reference] ?? unlisted else { return nil }
+            images.append(
+                WarmImage(
+                    reference: reference, sizeBytes: size, namespace: pod.key.namespace,
+                    pullSecrets: pod.pod.pullSecrets))
+        }
+        return images
+    }
+
+    private static func isPresent(
+        _ node: NodeRecord, in state: ClusterState, _ context: ControlContext
+    ) -> Bool {
+        (node.ready == "True" && !state.isMachineAway(node.name))
+            || state.machines[node.name].map { context.now - $0.since < absenceMax } == true
+    }
+
+    private static func write(
+        _ images: [WarmImage], of uid: String, on name: String, in state: ClusterState,
+        _ result: inout Reconciliation
+    ) {
+        let key: ObjectKey = WarmImageList.key(ofNode: name)
+        var list: JSON = WarmImageList.patch(images, of: uid)
+        let why: String = "the standby node of a workload changed"
+        guard state.record(key) == nil else { return result.propose(.patch(key, list), why: why) }
+        guard let node = state.record(.node(name)) else { return }
+        list["apiVersion"] = "v1"
+        list["kind"] = "ConfigMap"
+        list["metadata"] = [
+            "name": .string(key.name), "namespace": .string(key.namespace),
+            "ownerReferences": [node.controllerReference],
+        ]
+        result.propose(.create(.configMaps, list), why: why)
+    }
+}

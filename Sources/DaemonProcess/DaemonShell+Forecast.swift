@@ -1,0 +1,32 @@
+import APIServer
+import Base
+import Daemon
+import NIOCore
+import NIOPosix
+import Objects
+
+/// `GET /podmesh/v1/failover`.
+extension DaemonShell {
+    /// Each holds a copy of the leader's cache.
+    private static let forecastsMax: Int = 2
+
+    func forecastFailover(_ ticket: Ticket, of node: String?) {
+        guard forecastCount < Self.forecastsMax else {
+            let error: StatusError = StatusError(
+                .tooManyRequests, "other failover forecasts are running; try again",
+                retryAfterSeconds: 1)
+            return respond(ticket, .status(error))
+        }
+        forecastCount += 1
+        let query: FailoverQuery = FailoverQuery(core)
+        scanThreads.submit { [self] _ in
+            let response: APIResponse = query.response(about: node)
+            eventLoop.execute {
+                self.assumeIsolated { shell in
+                    shell.forecastCount -= 1
+                    shell.respond(ticket, response)
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+import JSON
+
+/// Where a Pod comes from that took another one's place: the annotation `podmesh.io/origin`.
+package struct PodOrigin: Sendable, Equatable {
+    package static let annotation: String = "podmesh.io/origin"
+
+    /// The name of its predecessor.
+    package var pod: String
+    /// Where the last predecessor that ran did so.
+    package var node: String
+    /// What that one ran, by the image in its spec.
+    package var digests: [String: String] = [:]
+    /// The node that the Pod was created for, if any.
+    package var target: String?
+
+    /// The origin of a successor of this Pod.
+    package init(after predecessor: Pod) {
+        pod = predecessor.name
+        let earlier: PodOrigin? = predecessor.phase == "Pending" ? predecessor.origin : nil
+        node = earlier?.node ?? predecessor.nodeName ?? ""
+        for image in predecessor.images { digests[image.name] = image.digest }
+    }
+
+    fileprivate init?(_ text: String) {
+        guard let json = try? JSON(parsing: Array(text.utf8)), let pod = json["pod"]?.string,
+            let node = json["node"]?.string
+        else { return nil }
+        (self.pod, self.node) = (pod, node)
+        (digests, target) = (json["digests"].stringMap, json["target"]?.string)
+    }
+
+    fileprivate var text: String {
+        var json: JSON = ["pod": .string(pod), "node": .string(node)]
+        for (image, digest) in digests.sorted(by: <) {
+            json[path: ["digests", image]] = .string(digest)
+        }
+        json["target"] = target.map(JSON.string)
+        return json.text
+    }
+}
+
+extension Pod {
+    package var origin: PodOrigin? {
+        json["metadata"]?["annotations"]?[PodOrigin.annotation]?.string.flatMap { PodOrigin($0) }
+    }
+
+    package func with(origin: PodOrigin?) -> Pod {
+        guard let origin else { return self }
+        var pod: Pod = self
+        pod.json[path: ["metadata", "annotations", PodOrigin.annotation]] = .string(origin.text)
+        return pod
+    }
+}
