@@ -57,7 +57,6 @@ extension KubeletCore {
         writeAccess(&out)
         let freed = collect(present, isNeeded: isNeeded, now, &out)
         if isNeeded { images.wasUseless = !freed }
-        if freed { images.nextAt = now + limits.statisticsPeriod * 3 }
         return true
     }
 
@@ -130,6 +129,7 @@ extension KubeletCore {
         for image in idle where surplus > 0 {
             let ticket = tickets.next()
             images.removing[ticket] = image.sizeBytes
+            node.images.removeAll { $0.id == image.id }
             out.append(.mark("image collected"))
             out.append(.runtime(ticket, .removeImage(id: image.id)))
             freed = [freed, Int64(clamping: image.sizeBytes)].total

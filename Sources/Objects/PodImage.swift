@@ -35,8 +35,8 @@ extension Pod {
     package var images: [PodImage] {
         let inherited: [String: String] = origin?.digests ?? [:]
         var ids: [String: String] = [:]
-        for status in containerStatuses {
-            ids[status["name"]?.string ?? ""] = status["imageID"]?.string
+        for report in containerStatuses {
+            ids[report["name"]?.string ?? ""] = report["imageID"]?.string
         }
         let ofContainers: [PodImage] = (initContainers + containers).map { container in
             let id: String = ids[container.name] ?? ""

@@ -93,7 +93,7 @@ import Testing
             for pod in original where becomesReady { cluster.setReady(pod.key) }
             cluster.run(for: becomesReady ? .seconds(1) : .seconds(61))
             #expect(cluster.pods().map(\.isReady) == [true, true, true])
-            #expect(names(cluster, on: "machine-1").isEmpty == !becomesReady)
+            #expect(names(cluster).isSuperset(of: original.map(\.name)) == becomesReady)
         }
     }
 

@@ -31,6 +31,8 @@ import Testing
             """
         ),
         ("PullCredentials", "Docker config JSON", "auths auth password"),
+        ("PodOrigin", "an annotation's JSON", "pod node digests"),
+        ("FailoverForecast", "its own JSON", "workload workloads class outcome keepsQuorum"),
         ("PodResources", "cgroup files", "memory.oom.group memory.swap.max"),
         (
             "ContainerBuilder", "sysctls",

@@ -91,7 +91,7 @@ package enum NodeLifecycleController: Controller {
         guard state.isMachineLost(node.name) else { return }
         let since = Node(record.json).condition("Ready")?.transitionTime
         guard node.ready != "Unknown" else {
-            let age = since.map { max(.zero, context.wall - $0) } ?? podsDelay
+            let age = since.map { max($0 - context.wall, context.wall - $0) } ?? podsDelay
             guard age >= podsDelay else { return result.requeue(after: podsDelay - age) }
             result.events += state.pods(onNode: node.name).compactMap {
                 state.waitingEvent(for: $0, component: component)

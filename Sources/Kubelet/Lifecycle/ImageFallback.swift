@@ -14,8 +14,20 @@ struct ImageFallback: Sendable {
 }
 
 extension PodLifecycle {
+    /// True if the pull is to wait until the runtime has said whether the fallback is there.
+    mutating func lookForFallback(_ index: Int, _ turn: inout PodTurn) -> Bool {
+        let container: ContainerTrack = containers[index]
+        guard container.fallback == nil, container.spec.imagePullPolicy == "Always",
+            let earlier = earlierImage(of: container)
+        else { return false }
+        containers[index].fallback = ImageFallback(reference: earlier)
+        containers[index].image = .inspecting
+        send(.inspectImage(container.name), .imageStatus(image: earlier), &turn)
+        return true
+    }
+
     /// Always in the repository that the spec names: the Pod's author may have written its origin.
-    func earlierImage(of container: ContainerTrack) -> String? {
+    private func earlierImage(of container: ContainerTrack) -> String? {
         let name: String = container.spec.image
         var digest: String? = pod.origin?.digests[name]
         if let last = container.instance {

@@ -22,9 +22,8 @@ extension PodLifecycle {
         warnOfMissingSecrets(&turn)
         containers[index].image = .inspecting
         containers[index].imageAsked = image
-        let earlier: String? = mayBePresent(container, turn) ? nil : earlierImage(of: container)
-        containers[index].fallback = earlier.map { ImageFallback(reference: $0) }
-        send(.inspectImage(container.name), .imageStatus(image: earlier ?? image), &turn)
+        containers[index].fallback = nil
+        send(.inspectImage(container.name), .imageStatus(image: image), &turn)
     }
 
     private func warnOfMissingSecrets(_ turn: inout PodTurn) {
@@ -59,7 +58,7 @@ extension PodLifecycle {
         let name = container.spec.image
         switch result {
         case .success(.image(let image?))
-        where mayBePresent(container, turn)
+        where container.fallback == nil && mayBePresent(container, turn)
             && turn.imageAccess.allows(image, to: pullSecrets(name, turn)):
             containers[index].noteImage(image)
             turn.note(
@@ -74,6 +73,7 @@ extension PodLifecycle {
         case .success(.image) where container.isInImageBackOff(turn.instant):
             containers[index].imageLookAt = turn.instant + turn.limits.imageLookPeriod
         case .success(.image(let found)):
+            if lookForFallback(index, &turn) { return }
             containers[index].image = .pulling(since: turn.instant)
             prepareFallback(index, found, turn)
             turn.note("Pulling", "Pulling image \"\(name)\"", container: container)
