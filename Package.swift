@@ -97,6 +97,7 @@ var targets: [Target] = [
     library("Control", uses: ["Objects"]),
     library("AddOns", uses: ["APIResources", "Control"]),
     library("Kubelet", uses: ["Objects"]),
+    library("ReplicatedStorage", uses: ["Objects"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
     library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
     library("Simulator", uses: ["Daemon"], with: [unwatchedAccesses]),
@@ -122,9 +123,12 @@ var targets: [Target] = [
     library("HostNetwork", uses: ["HTTP", "NodeConfiguration"]),
     library("ClusterSetup", uses: ["NodeConfiguration", "PKI"]),
     library(
+        "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork", "ReplicatedStorage"],
+        with: [unoptimized]),
+    library(
         "DaemonProcess",
         uses: [
-            "AddOns", "CMalloc", "ClusterSetup", "ContainerRuntime", "HostNetwork",
+            "AddOns", "CMalloc", "Ceph", "ClusterSetup", "ContainerRuntime", "HostNetwork",
             "PeerTransport", "YAML",
         ]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
@@ -158,6 +162,7 @@ var targets: [Target] = [
     tests("APIServer", uses: ["APIServer"], exclude: ["Fixtures"]),
     tests("Control", uses: ["Control"]),
     tests("Kubelet", uses: ["Kubelet"]),
+    tests("ReplicatedStorage", uses: ["ReplicatedStorage"]),
     tests("Services", uses: ["Services"]),
     tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("Simulator", uses: ["Simulator"]),

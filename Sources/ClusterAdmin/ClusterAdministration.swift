@@ -112,7 +112,7 @@ package struct ClusterAdministration: Sendable {
     }
 
     /// JSON that people can read, too.
-    private static func indented(_ json: JSON) -> String {
+    static func indented(_ json: JSON) -> String {
         String(decoding: JSON.indented(json.bytes), as: UTF8.self)
     }
 

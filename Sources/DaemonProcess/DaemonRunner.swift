@@ -1,4 +1,5 @@
 import Base
+import Ceph
 import ClusterSetup
 import ContainerRuntime
 import Daemon
@@ -90,6 +91,7 @@ package struct DaemonRunner: Sendable {
         // Like it, these end with the process: they may be waiting for a disk or a peer.
         Task { await BackupWatch(shell, clusterID: identity.clusterID).run() }
         Task { await CredentialWatch(shell: shell).run() }
+        Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
         Systemd.notifyReady()
         logger.info(
             """
@@ -147,7 +149,9 @@ package struct DaemonRunner: Sendable {
             identity: DaemonShell.Identity(
                 directory: directory, contents: identity, vaultKey: vaultKey, trust: trust),
             core: core, sealer: sealer, log: log.directory,
-            runtime: try RuntimeClient(endpoint: configuration.containerRuntime.endpoint),
+            runtime: try RuntimeClient(
+                endpoint: configuration.containerRuntime.endpoint,
+                driver: RBDDriver(configuration)),
             network: MachineNetwork(
                 configuration: configuration, wireGuardKey: identity.wireGuardKey, health: health,
                 pluginDirectory: RuntimeSettings.installedPluginDirectory, logger: logger),
@@ -299,6 +303,7 @@ package struct DaemonRunner: Sendable {
                 within: .seconds(Int64(configuration.kubelet.shutdownGracePeriodSeconds)),
                 criticalGrace: .seconds(
                     Int64(configuration.kubelet.shutdownGracePeriodCriticalPodsSeconds)))
+            await shell.replicatedStorage.shutDown()
             break
         }
         server.sayGoodbye()

@@ -47,6 +47,7 @@ extension DaemonShell {
         addRequests(to: &text)
         addIdentities(to: &text)
         addAudit(to: &text)
+        addReplicatedStorage(to: &text)
         dns.statistics.add(to: &text)
         backups.withLockedValue { $0 }.add(to: &text)
         return text.text + ProcessMetrics().text

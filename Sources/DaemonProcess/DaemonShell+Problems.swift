@@ -1,4 +1,5 @@
 import Base
+import Ceph
 import Daemon
 import HostNetwork
 import HostSystem
@@ -14,7 +15,7 @@ extension DaemonShell {
         [
             "disk": diskProblems, "fencing": fencingProblems, "certificates": certificateProblems,
             "quorum": quorumProblems, "backup": backups.withLockedValue { $0.problems },
-            "nftables": network.problems,
+            "nftables": network.problems, "storage": StorageAgent.problems(storageReport),
         ]
     }
 

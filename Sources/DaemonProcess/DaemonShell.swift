@@ -1,5 +1,6 @@
 import APIServer
 import Base
+import Ceph
 import ContainerRuntime
 import Daemon
 import Disk
@@ -75,6 +76,7 @@ actor DaemonShell {
     var gossipHistory: GossipHistory = GossipHistory()
     var gossipWatchCount: Int = 0
     var forecastCount: Int = 0
+    lazy var replicatedStorage: StorageAgent = StorageAgent(configuration, logger)
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)

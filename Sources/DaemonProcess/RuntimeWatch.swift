@@ -1,3 +1,4 @@
+import Ceph
 import ContainerRuntime
 import Daemon
 import HostSystem
@@ -95,10 +96,18 @@ struct RuntimeWatch: Sendable {
         }
     }
 
+    private var pluginSockets: [String: String] {
+        var sockets: [String: String] = CSIFiles().sockets()
+        if let driver = shell.runtime.driver, driver.isAvailable {
+            sockets[driver.plugin.endpoint] = ""
+        }
+        return sockets
+    }
+
     private func watchPlugins() async {
         var reported: [String: String]?
         while !Task.isCancelled {
-            if let sockets = try? await onBlockingThread({ CSIFiles().sockets() }),
+            if let sockets = try? await onBlockingThread({ pluginSockets }),
                 sockets != reported
             {
                 reported = sockets
@@ -117,6 +126,7 @@ struct RuntimeWatch: Sendable {
         var facts: MachineFacts = .ofThisMachine(
             disk: configuration.dataDirectory, runtime: version)
         facts.runtime = features
+        facts.reservedMemoryBytes = CephFiles(configuration).reservedMemoryBytes
         facts.runtime.defaultHandler = CrunAppArmor().defaultHandler(for: settings)
         facts.runtime.hasUnprivilegedNetworking = configuration.hasOwnContainerd
         // Some file systems report another size each time.

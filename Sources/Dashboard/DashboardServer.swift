@@ -65,6 +65,9 @@ package struct DashboardServer: Sendable {
             "slices": watch("endpointslices", under: "/apis/discovery.k8s.io/v1"),
             "fencings": watch("events", selector: "reason%3DFenced"),
             "evictions": watch("events", selector: "reason%3DTaintManagerEviction"),
+            "storage": WatchSource(
+                "configmaps", selector: "metadata.name%3Dpodmesh-storage",
+                namespace: "kube-system"),
             "failures": WatchSource(
                 "events", selector: "reason%3DNodeNotReady,involvedObject.kind%3DNode",
                 namespace: "default"),

@@ -63,6 +63,8 @@ package struct KubeletConfiguration: Sendable, Equatable {
 package struct MachineFacts: Sendable, Equatable {
     package var cpuMilli: Int64
     package var memoryBytes: Int64
+    /// For services of the node that run outside of Pods.
+    package var reservedMemoryBytes: Int64 = 0
     package var ephemeralStorageBytes: Int64
     /// Such as `Debian GNU/Linux 12 (bookworm)`.
     package var osImage = ""

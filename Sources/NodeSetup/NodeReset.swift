@@ -1,4 +1,5 @@
 import Base
+import Ceph
 import ClusterSetup
 import ContainerRuntime
 import DaemonProcess
@@ -24,6 +25,14 @@ package struct NodeReset: Sendable {
 
     /// - Parameter isForced: goes on where the node cannot leave its cluster.
     package func run(deletingVolumes: Bool, isForced: Bool) async throws {
+        let storage: StorageAdministration = StorageAdministration(configuration, say: say)
+        if storage.isMember(configuration.name.text) {
+            do {
+                try await storage.disable(configuration.name.text, isForced: false)
+            } catch  where isForced {
+                say("\(error)")
+            }
+        }
         try await leave(isForced: isForced)
         let services: NodeServices = NodeServices(configuration: configuration)
         try services.stopDaemon()
@@ -35,6 +44,7 @@ package struct NodeReset: Sendable {
         say("Removing Pods.")
         try services.startRuntime()
         try await removePods()
+        try await storage.stop(erasing: deletingVolumes)
         try services.stopRuntime()
         try NetworkReset.run(configuration)
         var leftovers: [String] = [

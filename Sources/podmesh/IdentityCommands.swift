@@ -1,4 +1,5 @@
 import ArgumentParser
+import Ceph
 import ClusterAdmin
 import Foundation
 
@@ -46,7 +47,15 @@ struct MembersCommand: AsyncParsableCommand {
         @Flag(name: [.short, .long], help: "Remove the node even if it is alive.")
         var yes = false
 
+        @Flag(help: "Leave the node a member of replicated storage.")
+        var keepStorage: Bool = false
+
         func run() async throws {
+            guard try keepStorage || !machine.storage().isMember(name) else {
+                throw CleanExit.failure(
+                    "\(name) holds copies of replicated volumes; first run \"podmesh storage "
+                        + "disable \(name)\", or add --keep-storage if it will rejoin with them")
+            }
             try await ClusterAdministration(configuration: machine.read())
                 .removeMember(name, evenIfAlive: yes)
             print("removed \(name)")

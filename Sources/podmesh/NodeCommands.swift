@@ -6,11 +6,11 @@ import NodeConfiguration
 import NodeSetup
 import PKI
 
-private func requireRoot() throws {
+func requireRoot() throws {
     guard geteuid() == 0 else { throw CleanExit.failure("run this command as root") }
 }
 
-private func confirm() throws {
+func confirm() throws {
     remark("Continue? [y/N] ")
     guard ["y", "yes"].contains(readLine()?.lowercased()) else {
         throw CleanExit.failure("nothing was changed; --yes skips the question")
@@ -99,10 +99,10 @@ struct ResetCommand: AsyncParsableCommand {
     @Flag(help: "Do not ask for confirmation.")
     var yes: Bool = false
 
-    @Flag(help: "Also delete local PersistentVolumes and the backups in the data directory.")
+    @Flag(help: "Also delete the node's volume data, and the backups in the data directory.")
     var deleteVolumes: Bool = false
 
-    @Flag(help: "Go on if the node cannot leave its cluster.")
+    @Flag(help: "Go on if the node cannot leave its cluster, or its replicated storage is needed.")
     var force: Bool = false
 
     func run() async throws {

@@ -36,6 +36,12 @@ struct Cluster: Sendable {
     /// The same, with the CSI test driver.
     static let installedStorage = Cluster(
         of: 3, in: "disks", networks: ["172.30.105"], option: "--installed")
+    /// The same, with replicated storage.
+    static let replicated = Cluster(
+        of: 3, in: "replicated", networks: ["172.30.106"], option: "--installed")
+    /// The same with a fourth node, to change who stores.
+    static let maintained = Cluster(
+        of: 4, in: "maintained", networks: ["172.30.107"], option: "--installed")
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.

@@ -6,10 +6,14 @@ struct Database: Sendable {
     private let writer: RunningCommand
 
     /// - Parameter kind: StatefulSet or Deployment.
-    init(kind: String, modes: String = "ReadWriteOnce", on node: String) async throws {
+    init(
+        kind: String, modes: String = "ReadWriteOnce", storageClass: String = "loop",
+        on node: String
+    ) async throws {
         writer = try TestDriver.start("writer", cluster.names.map(cluster.address))
         let manifests = try TestDriver.read("\(TestDriver.sources)/database.yaml")
             .replacing("ReadWriteOnce", with: modes)
+            .replacing("Name: loop", with: "Name: \(storageClass)")
         try await place(on: node) {
             try await cluster.apply(manifests.replacing("kind: StatefulSet", with: "kind: \(kind)"))
         }
@@ -41,7 +45,7 @@ struct Database: Sendable {
 
     func waitForCommits(on node: String) async throws {
         let before = commits.count
-        try await eventually("\(node) commits 20 more rows") {
+        try await eventually(within: .seconds(180), "\(node) commits 20 more rows") {
             commits.dropFirst(before).count { $0.node == node } >= 20
         }
     }

@@ -8,12 +8,12 @@ import Testing
     private static let cores =
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
-            "Control", "AddOns", "Kubelet", "Services",
+            "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage",
         ]
 
     private static let shells = [
         "HostSystem", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk", "ContainerRuntime",
-        "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork", "ClusterSetup",
+        "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork", "ClusterSetup", "Ceph",
         "DaemonProcess", "ClusterAdmin", "NodeSetup", "Dashboard",
     ]
 
@@ -47,6 +47,7 @@ import Testing
         "Control": objects,
         "AddOns": objects + ["Store", "APIResources", "Control"],
         "Kubelet": objects,
+        "ReplicatedStorage": objects,
         "Services": ["Base", "Gossip"],
         "Daemon": cores,
         "Simulator": cores + ["Daemon"],

@@ -3,6 +3,7 @@
 . "$scripts/lib/record.sh"
 . "$scripts/lib/switch.sh"
 . "$scripts/lib/cgroups.sh"
+. "$scripts/lib/loops.sh"
 . "$scripts/lib/machine.sh"
 . "$scripts/lib/cluster.sh"
 . "$scripts/lib/runtime.sh"

@@ -1,6 +1,20 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # The failover of one replica with a large image, on an installed cluster. Sourced by bench.
 
+install_anew() {
+    "$scripts/down"
+    "$scripts/package"
+    "$scripts/up" 3 --installed
+}
+
+# choose_victim RUN: sets $victim, the leader in every other run, and $survivor, whose API is used.
+choose_victim() {
+    victim=$(leader)
+    [ $(($1 % 2)) = 0 ] || victim=$(machines | grep --invert-match "$victim" | shuf --head-count 1)
+    survivor=$(machines | grep --invert-match "$victim" | head -n 1)
+    sed --in-place "s|https://[0-9.]*|https://$(address_of "$survivor")|" "$KUBECONFIG"
+}
+
 # start_application IMAGE NODE: with a new image, so that no run profits from the one before.
 start_application() {
     (
@@ -22,17 +36,9 @@ start_application() {
 
 # bench_application application|registry-down
 bench_application() {
-    {
-        "$scripts/down"
-        "$scripts/package"
-        "$scripts/up" 3 --installed
-    } >/dev/null
+    install_anew >/dev/null
     for run in $(seq "$runs"); do
-        victim=$(leader)
-        [ $((run % 2)) = 0 ] || victim=$(machines | grep --invert-match "$victim" | head -n 1)
-        server=$(kubectl get nodes --selector "kubernetes.io/hostname!=$victim" \
-            --output 'jsonpath={.items[0].status.addresses[0].address}')
-        sed --in-place "s|https://[0-9.]*|https://$server|" "$KUBECONFIG"
+        choose_victim "$run"
         if [ "$1" = application ]; then tag=1; else tag=latest; fi
         start_application "bench-$run:$tag" "$victim" >/dev/null
         [ "$1" = application ] || stop_registry
@@ -44,6 +50,6 @@ bench_application() {
             "$scripts/start" "$victim"
             kubectl delete deployment bench --cascade=foreground
         } >/dev/null
-        until [ -z "$(kubectl get nodes --output 'jsonpath={..taints}' 2>&1)" ]; do sleep 0.1; done
+        await "the return of $victim" has_no_taints
     done | summary "$1" s
 }

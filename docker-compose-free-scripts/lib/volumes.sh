@@ -27,17 +27,31 @@ move_database() {
     kubectl uncordon --selector kubernetes.io/hostname >/dev/null
 }
 
-# Starts the driver, the database and its client, which end with the script.
-start_database() {
-    storage=$root/Tests/JourneyTests/Clients/storage
-    /usr/bin/python3 -B "$storage/controller.py" "$state/store" >"$state/controller.log" &
-    helpers=$!
+# time_commit NAME: cuts its power, and prints the seconds until another node commits.
+time_commit() {
+    sleep 1
+    start=$(now)
+    "$scripts/kill" "$1"
+    await "a commit after the kill of $1" commits_elsewhere "$(address_of "$1")"
+    since "$start"
+}
+
+storage=$root/Tests/JourneyTests/Clients/storage
+
+# Starts the database's client. It and the cluster end with the script.
+start_writer() {
     # shellcheck disable=SC2046
     /usr/bin/python3 "$storage/writer.py" $(for name in $(machines); do address_of "$name"; done) \
         >"$state/commits" &
-    helpers="$helpers $!"
+    helpers=$!
     trap 'kill $helpers || true; "$scripts/down"' EXIT
     trap 'exit 1' INT TERM
+}
+
+start_database() {
+    start_writer
+    /usr/bin/python3 -B "$storage/controller.py" "$state/store" >"$state/controller.log" &
+    helpers="$helpers $!"
     await "the driver's controller" grep -qs ready "$state/controller.log"
     kubectl apply --filename "$storage/driver.yaml" --filename "$storage/database.yaml" >/dev/null
     await "the first commit" test -s "$state/commits"
@@ -53,11 +67,7 @@ bench_volumes() {
         [ $((run % 2)) = 0 ] ||
             victim=$(machines | grep --invert-match --line-regexp "$victim" | shuf --head-count 1)
         move_database "$victim"
-        sleep 1
-        start=$(now)
-        "$scripts/kill" "$victim"
-        await "a commit after the kill of $victim" commits_elsewhere "$(address_of "$victim")"
-        since "$start" >>"$state/times"
+        time_commit "$victim" >>"$state/times"
         "$scripts/start" "$victim" >/dev/null
         await "the return of $victim" has_no_taints
     done

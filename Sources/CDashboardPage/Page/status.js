@@ -86,6 +86,20 @@ function troubledNodes(nodes) {
   ].join("");
 }
 
+/** Null while replicated storage is off. */
+function storageReport(cluster) {
+  try {
+    return JSON.parse(cluster.storage.objects[0].data.report);
+  } catch {
+    return null;
+  }
+}
+
+function storageFact({ health, freeBytes, capacityBytes }) {
+  const size = (bytes) => (bytes / 2 ** 30).toFixed(1);
+  return fact(`Storage ${health}`, tag("b", size(freeBytes)), ` / ${size(capacityBytes)} GiB free`);
+}
+
 function totals(cluster, overview, nodes) {
   const states = [...overview.values()]
     .flatMap(({ pods, state }) => pods.map((pod) => podState(pod, state === NODE_STATES.failed)))
@@ -157,8 +171,10 @@ export function renderStatus(cluster, overview) {
     symbolOf(headline),
     tag("div", tag("strong", headline.label), tag("p", text, trouble)),
   );
-  patch(byId("totals"), totals(cluster, overview, nodes));
-  patch(byId("notices"), link && [stale, accessNotices(cluster)]);
+  const storage = storageReport(cluster);
+  const problems = storage?.problems?.map((text) => notice("Storage:", text, "warning"));
+  patch(byId("totals"), totals(cluster, overview, nodes), storage && storageFact(storage));
+  patch(byId("notices"), link && [stale, problems, accessNotices(cluster)]);
   patch(
     byId("link"),
     link && [

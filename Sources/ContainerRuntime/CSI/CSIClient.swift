@@ -13,8 +13,12 @@ package struct CSIClient: Sendable {
 
     private let files: CSIFiles
     private let deadline: ContinuousClock.Instant
+    private let builtIn: (any BuiltInDriver)?
 
-    package init(_ files: CSIFiles, deadline: ContinuousClock.Instant) {
+    package init(
+        _ files: CSIFiles, deadline: ContinuousClock.Instant, builtIn: (any BuiltInDriver)? = nil
+    ) {
+        self.builtIn = builtIn
         self.files = files
         self.deadline = deadline
     }
@@ -23,17 +27,16 @@ package struct CSIClient: Sendable {
         switch request {
         case .inspect(let socket): return .plugin(try await inspect(socket))
         case .notify(let socket, let error):
+            guard driver(at: socket) == nil else { break }
             let status: Pluginregistration_RegistrationStatus = .with {
                 $0.pluginRegistered = error == nil
                 $0.error = error ?? ""
             }
             try await send("NotifyRegistrationStatus", status, to: socket, Self.registration)
         case .stage(let call):
-            try await onThreadOfItsOwn { try files.prepare(call.point) }
-            try await send("NodeStageVolume", messages(call).stage, to: call.endpoint)
+            try await mount(call, "NodeStageVolume", messages(call).stage)
         case .publish(let call, let steps):
-            try await onThreadOfItsOwn { try files.prepare(call.point) }
-            try await send("NodePublishVolume", messages(call).publish, to: call.endpoint)
+            try await mount(call, "NodePublishVolume", messages(call).publish)
             do {
                 if !steps.isEmpty { try await onThreadOfItsOwn { try PodFiles.prepare(steps) } }
             } catch {
@@ -47,8 +50,15 @@ package struct CSIClient: Sendable {
         case .unstage(let point, let endpoint):
             try await unmount(point, "NodeUnstageVolume", endpoint) { $0.unstage }
         case .expand(let call, let bytes):
+            if let driver = driver(at: call.endpoint) {
+                try await driver.expand(call)
+                break
+            }
             try await send("NodeExpandVolume", messages(call).expand(to: bytes), to: call.endpoint)
         case .statistics(let call):
+            if let driver = driver(at: call.endpoint) {
+                return .fileSystem(try await driver.statistics(call))
+            }
             let response: Csi_V1_NodeGetVolumeStatsResponse = try await fetch(
                 "NodeGetVolumeStats", messages(call).statistics, to: call.endpoint)
             return .fileSystem(MachineStatistics.FileSystem(response))
@@ -56,11 +66,22 @@ package struct CSIClient: Sendable {
         return .done
     }
 
+    private func driver(at endpoint: String?) -> (any BuiltInDriver)? {
+        builtIn?.plugin.endpoint == endpoint ? builtIn : nil
+    }
+
+    private func mount(_ call: CSICall, _ method: String, _ message: some Message) async throws {
+        try await onThreadOfItsOwn { try files.prepare(call.point) }
+        if let driver = driver(at: call.endpoint) { return try await driver.mount(call) }
+        try await send(method, message, to: call.endpoint)
+    }
+
     private func messages(_ call: CSICall) -> CSIMessages {
         CSIMessages(call: call, root: files.root)
     }
 
     private func inspect(_ socket: String) async throws -> CSIPlugin {
+        if let driver = driver(at: socket) { return driver.plugin }
         let info: Pluginregistration_PluginInfo = try await fetch(
             "GetInfo", to: socket, Self.registration)
         let versions: [String] = info.supportedVersions
@@ -90,7 +111,9 @@ package struct CSIClient: Sendable {
         _ point: CSIMountPoint, _ method: String, _ endpoint: String?,
         request: (CSIMessages) -> some Message
     ) async throws {
-        if let endpoint {
+        if let driver = driver(at: endpoint) {
+            try await driver.unmount(point)
+        } else if let endpoint {
             let call: CSICall = CSICall(endpoint: endpoint, point: point)
             do {
                 try await send(method, request(messages(call)), to: endpoint)

@@ -26,6 +26,7 @@ package final class RuntimeClient: Sendable {
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
     /// The path of the runtime's socket.
     let endpoint: String
+    package let driver: (any BuiltInDriver)?
     let connection: GRPCClient<Transport>
     let claimedFileSystems = ClaimedFileSystems(timeMax: .seconds(1)) {
         MachineStatistics.FileSystem(of: $0)
@@ -35,7 +36,8 @@ package final class RuntimeClient: Sendable {
     private let lanes = Lane.allCases.map { TaskSemaphore(width: $0.width) }
 
     /// - Parameter endpoint: the path of the runtime's socket; `unix://` before it is allowed.
-    package init(endpoint: String) throws {
+    package init(endpoint: String, driver: (any BuiltInDriver)? = nil) throws {
+        self.driver = driver
         let path = endpoint.hasPrefix("unix://") ? String(endpoint.dropFirst(7)) : endpoint
         self.endpoint = path
         let transport = try HTTP2ClientTransport.Posix(
@@ -208,8 +210,8 @@ package final class RuntimeClient: Sendable {
             }
         case .readTail(let path, let limit):
             return .bytes(try await onBlockingThread { try PodFiles.tail(of: path, limit: limit) })
-        case .csi(let request):
-            return try await CSIClient(CSIFiles(), deadline: deadline).perform(request)
+        case .csi(let call):
+            return try await CSIClient(.init(), deadline: deadline, builtIn: driver).perform(call)
         }
         return .done
     }

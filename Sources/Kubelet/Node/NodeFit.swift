@@ -138,7 +138,7 @@ extension MachineFacts {
     /// Kubernetes keeps 100 MiB of memory and a tenth of the disk from Pods (hard eviction). Huge
     /// pages are a resource of their own.
     var allocatableMemoryBytes: Int64 {
-        max(0, memoryBytes - hugePages.map(\.bytes).total - 100 * 1_024 * 1_024)
+        max(0, memoryBytes - reservedMemoryBytes - hugePages.map(\.bytes).total - (100 << 20))
     }
     var allocatableStorageBytes: Int64 { ephemeralStorageBytes / 10 * 9 }
 }

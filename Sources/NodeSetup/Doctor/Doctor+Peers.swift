@@ -1,7 +1,7 @@
 import Base
 import ClusterSetup
 import HTTP
-import HostSystem
+package import HostSystem
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -19,6 +19,11 @@ extension Doctor {
             "timedatectl", ["show", "--value", "--property=NTPSynchronized"])
         guard Systemd.isRunning, state == "no\n" else { return [] }
         return [HostProblem("the clock is not synchronized", fix: Self.clockFix, isError: false)]
+    }
+
+    /// Where this node's clock differs from another's.
+    package func clockSkew() async throws -> [HostProblem] {
+        await examinePeers(try await ClusterMember.others(seenBy: configuration)).clock
     }
 
     private static let clockFix: String =

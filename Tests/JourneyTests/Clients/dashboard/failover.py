@@ -244,6 +244,18 @@ def the_forecast_warns_of_the_next_failure():
 
 
 @check
+def the_storage_report_is_shown():
+    report = {"health": "degraded", "freeBytes": 2**30, "capacityBytes": 2**32, "problems": [HTML]}
+    configmap = ["configmap", "podmesh-storage", "--namespace", "kube-system"]
+    kubectl("create", *configmap, f"--from-literal=report={json.dumps(report)}")
+    try:
+        browser.wait_for("#totals", "4.0 GiB free")
+        browser.wait_for("#notices", HTML)
+    finally:
+        kubectl("delete", *configmap)
+
+
+@check
 def the_viewer_of_a_namespace_gets_that_and_a_message():
     with another_tab():
         # Its server is dead, and it may not list Nodes to find another.

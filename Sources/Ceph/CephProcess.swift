@@ -1,0 +1,96 @@
+import Base
+import Glibc
+import HostSystem
+import ReplicatedStorage
+
+/// A monitor, an OSD or a volume's client. It outlives the podmesh process that starts it.
+struct CephProcess: Sendable {
+    let name: String
+    private let words: [String]
+
+    private static let logBytesMax: Int = 10 << 20
+
+    init(_ name: String, _ words: [String]) { (self.name, self.words) = (name, words) }
+
+    private var pidFile: String { "\(CephFiles.run)/\(name).pid" }
+    var log: String { "/var/log/podmesh-\(words[0]).log" }
+
+    /// Nil unless it runs.
+    var pid: Int32? {
+        guard let pid = (try? SystemFile.text(of: pidFile)).flatMap({ Int32($0) }), pid > 1,
+            (try? SystemFile.text(of: "/proc/\(pid)/comm")) == words[0].prefix(15) + "\n"
+        else { return nil }
+        waitpid(pid, nil, WNOHANG)
+        // Empty for a zombie, and another's where the number has been reused.
+        let line: String? = try? SystemFile.text(of: "/proc/\(pid)/cmdline")
+        return line?.contains(words[words.count - 1]) == true ? pid : nil
+    }
+
+    /// Returns whether it had to be started.
+    @discardableResult
+    func keepRunning() async throws -> Bool {
+        if (try? File(opening: log, O_RDONLY).size()) ?? 0 > Self.logBytesMax { truncate(log, 0) }
+        guard pid == nil else { return false }
+        guard let program = Programs.path(of: words[0]) else {
+            throw StorageError("\(words[0]) is not installed; run \"podmesh storage enable\"")
+        }
+        try await onThreadOfItsOwn {
+            Self.becomeIOFlusher()
+            try Folder.make(CephFiles.run)
+            let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
+            let pid: Int32 = try DetachedProcess.start(program, words, environment: [], log: log)
+            try record.write(Array("\(pid)".utf8))
+            Systemd.leaveUnit(forCgroup: "podmesh-ceph", process: pid)
+            try? File(opening: "/proc/\(pid)/oom_score_adj", O_WRONLY).write(Array("-999".utf8))
+        }
+        return true
+    }
+
+    /// Sets what the child inherits from this thread: `PR_SET_IO_FLUSHER` (prctl(2)), so that its
+    /// allocations never wait for the writeback that it serves, and less priority than the daemon.
+    private static func becomeIOFlusher() {
+        typealias Prctl = @convention(c) (Int32, UInt, UInt, UInt, UInt) -> Int32
+        // Swift does not import variadic functions.
+        if let symbol = dlsym(nil, "prctl") {
+            _ = unsafeBitCast(symbol, to: Prctl.self)(57, 1, 0, 0, 0)
+        }
+        setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
+    }
+
+    /// Returns whether it ran, and ended in order.
+    @discardableResult
+    func stop() async throws -> Bool {
+        for signal in [SIGTERM, SIGKILL] {
+            guard let running = pid else { return false }
+            kill(running, signal)
+            try? await poll(for: .seconds(10), each: .milliseconds(20), or: "") {
+                // Its files are closed only when its last thread has ended.
+                pid == nil && (try? Folder.list("/proc/\(running)/task"))?.count ?? 0 <= 1
+            }
+            guard pid == nil else { continue }
+            unlink(pidFile)
+            return signal == SIGTERM
+        }
+        throw StorageError("\(words[0]) does not stop; see dmesg for a hung disk")
+    }
+}
+
+extension CephFiles {
+    var monitorCommand: [String] { ["ceph-mon", "--id", member?.name ?? node, "--conf", settings] }
+
+    var osdCommand: [String] {
+        ["ceph-osd", "--no-mon-config", "--id", "\(member?.osd ?? 0)", "--conf", settings]
+    }
+
+    var monitorProcess: CephProcess { Self.foreground("mon", monitorCommand) }
+    var osdProcess: CephProcess { Self.foreground("osd", osdCommand) }
+
+    private static func foreground(_ name: String, _ words: [String]) -> CephProcess {
+        CephProcess(name, [words[0], "--foreground"] + words.dropFirst())
+    }
+
+    /// Those that have been set up.
+    var daemons: [CephProcess] {
+        (hasOSD ? [osdProcess] : []) + (Self.exists(monitor) ? [monitorProcess] : [])
+    }
+}

@@ -1,0 +1,114 @@
+import APISchema
+import Base
+import Glibc
+import HostSystem
+import Kubelet
+import ReplicatedStorage
+
+/// Where an OSD keeps its data.
+package enum OSDDisk: Sendable {
+    case file(bytes: Int64)
+    case device(String)
+
+    /// Where partition tables, file systems and BlueStore have their labels.
+    private static let headBytes: Int = 4 << 20
+
+    /// Nil unless the size is a Kubernetes quantity such as `50Gi`.
+    package init?(size: String) {
+        guard let bytes = Quantity(size)?.value, bytes > 0 else { return nil }
+        self = .file(bytes: bytes)
+    }
+
+    static func size(ofDevice path: String) throws -> Int64 {
+        let file: File = try File(opening: path, O_RDONLY)
+        return withExtendedLifetime(file) { Int64(lseek(file.descriptor, 0, SEEK_END)) }
+    }
+
+    private static func head(of path: String) throws -> [UInt8] {
+        let file: File = try File(opening: path, O_RDONLY)
+        var bytes: [UInt8] = Array(repeating: 0, count: headBytes)
+        let count: Int = withExtendedLifetime(file) { pread(file.descriptor, &bytes, headBytes, 0) }
+        guard count == headBytes else { throw StorageError("cannot read 4 MiB from \(path)") }
+        return bytes
+    }
+
+    /// By its label: after a reboot, a device's name may be another's.
+    private static func holds(_ member: StorageMember?, _ path: String) -> Bool {
+        guard let member, let head = try? head(of: path) else { return false }
+        return head.starts(with: "bluestore block device\n\(member.uuid)\n".utf8)
+    }
+
+    /// Returns its size, or says why it cannot be this node's.
+    func check(_ files: CephFiles) async throws -> Int64 {
+        let present: Int64 = files.member?.bytes ?? 0
+        let (bytes, isSame): (Int64, Bool)
+        var allocation: Int64 = 0
+        switch self {
+        case .file(let size):
+            (bytes, isSame) = ((size >> 20) << 20, FileTree.target(of: files.block) == nil)
+            allocation = bytes - ((try? Self.size(ofDevice: files.block)) ?? 0)
+        case .device(let path):
+            isSame = Self.holds(files.member, path)
+            if !isSame { try await Self.requireBlank(path) }
+            bytes = try Self.size(ofDevice: path)
+        }
+        guard bytes >= StorageCluster.memberBytesMin else {
+            throw StorageError("\(sizeText(bytes)) is too small; a storage node needs 2Gi")
+        }
+        guard present == 0 || (isSame && bytes >= present) else {
+            throw StorageError(
+                "this node's storage of \(sizeText(present)) can only grow; to shrink or move it, "
+                    + "run \"podmesh storage disable\" first")
+        }
+        // Below 15% the kubelet evicts Pods, and below 5% the monitor stops.
+        let directory: String = String(files.root.dropLast("/ceph".count))
+        let disk: MachineStatistics.FileSystem = MachineStatistics.FileSystem(of: directory)
+        let spare: Int64 = disk.availableBytes - disk.capacityBytes / 100 * 16
+        guard bytes == present || allocation <= spare else {
+            throw StorageError(
+                "\(directory) can spare only \(sizeText(max(0, spare))) before the node comes "
+                    + "under disk pressure; choose a smaller size, or free space")
+        }
+        return bytes
+    }
+
+    private static func requireBlank(_ path: String) async throws {
+        var status: stat = stat()
+        guard path.hasPrefix("/"), stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFBLK
+        else { throw StorageError("\(path) is no block device; see \"lsblk --paths\"") }
+        guard (try? File(opening: path, O_RDONLY | O_EXCL)) != nil else {
+            throw StorageError("\(path) is in use; choose another device")
+        }
+        guard try await execute(["wipefs", "--no-act", path]).isEmpty,
+            try head(of: path) == Array(repeating: 0, count: headBytes)
+        else {
+            throw StorageError(
+                "\(path) holds data; if you no longer need it, run \"wipefs --all \(path) && "
+                    + "dd if=/dev/zero of=\(path) bs=4M count=1\"")
+        }
+    }
+
+    /// Creates or grows the OSD's `block`.
+    func provide(_ bytes: Int64, _ files: CephFiles) async throws {
+        try Folder.make(files.osd)
+        guard case .device(let path) = self else {
+            try await execute(
+                ["fallocate", "--length", "\(bytes)", files.block], limit: .minutes(30))
+            return
+        }
+        let aliases: String? = try? await execute([
+            "find", "-L", "/dev/disk/by-id", "-samefile", path,
+        ])
+        let stable: Substring = aliases?.split(separator: "\n").min() ?? path[...]
+        try await execute(["ln", "-sfn", String(stable), files.block])
+    }
+
+    /// Destroys this node's copies.
+    static func erase(_ files: CephFiles) throws {
+        if FileTree.target(of: files.block) != nil, holds(files.member, files.block) {
+            try File(opening: files.block, O_WRONLY | O_SYNC)
+                .write(Array(repeating: 0, count: headBytes))
+        }
+        try FileTree.remove(files.osd)
+    }
+}

@@ -1,0 +1,133 @@
+import Base
+import Glibc
+import HostSystem
+import ReplicatedStorage
+
+/// An image as a block device of this node: through the kernel's client or, where the kernel has
+/// none, a loop device over qemu-storage-daemon's FUSE export.
+struct RBDDevice: Sendable {
+    let image: String
+    let client: CephClient
+
+    static let hasKernelClient: Bool =
+        CephFiles.exists("/sys/bus/rbd") || (try? SystemCommand.run("modprobe", ["rbd"])) != nil
+
+    /// The Debian packages that this node lacks to mount volumes.
+    static var missingPackages: [String] {
+        var needed: [(String, String)] = [("rbd", "ceph-common"), ("mkfs.ext4", "e2fsprogs")]
+        if !hasKernelClient {
+            needed.append(("qemu-storage-daemon", "qemu-system-common qemu-utils qemu-block-extra"))
+        }
+        return needed.filter { Programs.path(of: $0.0) == nil }.map(\.1)
+    }
+
+    /// Loop devices belong to no namespace, so their files' names must tell machines apart.
+    private static let exports: String =
+        "\(CephFiles.run)/\(line(of: "/proc/sys/kernel/random/boot_id") ?? "exports")"
+
+    private static func line(of path: String) -> String? {
+        (try? SystemFile.text(of: path)).map { String($0.prefix { $0 != "\n" }) }
+    }
+
+    /// The images that may be mapped.
+    static var images: [String] { (try? Folder.list(exports)) ?? [] }
+
+    private var file: String { "\(Self.exports)/\(image)" }
+
+    private var daemon: CephProcess {
+        let settings: String = client.files.settings.replacing(",", with: ",,")
+        return CephProcess(
+            "client.\(image)",
+            [
+                "qemu-storage-daemon", "--blockdev",
+                "driver=rbd,node-name=disk,pool=rbd,image=\(image),conf=\(settings),"
+                    + "cache.direct=on,discard=unmap", "--export",
+                "type=fuse,id=disk,node-name=disk,writable=on,allow-other=off,mountpoint=\(file)",
+            ])
+    }
+
+    /// Nil while it is not mapped.
+    var path: String? {
+        let fsid: String? = client.files.cluster?.fsid
+        return ((try? Folder.list("/sys/block")) ?? []).first { name in
+            Self.line(of: "/sys/block/\(name)/loop/backing_file") == file
+                || (Self.line(of: "/sys/block/\(name)/device/name") == image
+                    && Self.line(of: "/sys/block/\(name)/device/cluster_fsid") == fsid)
+        }.map { "/dev/\($0)" }
+    }
+
+    func requirePath() throws -> String {
+        guard let path else { throw StorageError("image \(image) is not mapped") }
+        return path
+    }
+
+    /// Each mapping is a client of its own, which can be blocklisted without the node's others.
+    func map() async throws -> String {
+        try Folder.make(Self.exports)
+        _ = try File(opening: file, O_WRONLY | O_CREAT)
+        if Self.hasKernelClient {
+            // The kernel's client stalls for 24 s when the monitor that it talks to dies.
+            let monitor: [String] =
+                client.files.monitorProcess.pid == nil
+                ? [] : ["-m", CephFiles.monitorAddress(client.files.address)]
+            try await client.rbd(
+                ["map", "--options", "noshare,noudev,ms_mode=prefer-crc", image] + monitor,
+                limit: .seconds(70))
+        } else {
+            try await daemon.keepRunning()
+            let failure: String = "qemu-storage-daemon cannot open \(image); see \(daemon.log)"
+            try await poll(for: .seconds(30), each: .milliseconds(20), or: failure) {
+                try Mounts.has(file)
+            }
+            try await execute(["losetup", "--find", "--direct-io=on", file])
+        }
+        return try requirePath()
+    }
+
+    /// Returns whether a client was there and has finished all its writes.
+    @discardableResult
+    func unmap() async throws -> Bool {
+        let mapped: String? = path
+        var isClean: Bool = mapped != nil
+        if let mapped, !mapped.hasPrefix("/dev/loop") {
+            try await client.rbd(["unmap", "--options", "noudev", mapped])
+        } else {
+            if let mapped { try await execute(["losetup", "--detach", mapped]) }
+            try await poll(for: .seconds(5), each: .milliseconds(20), or: "\(image) is in use") {
+                path == nil
+            }
+            isClean = try await daemon.stop()
+            try await Mounts.unmount(file)
+        }
+        unlink(file)
+        return isClean
+    }
+
+    /// Makes the device as large as its image has become.
+    func refreshSize() async throws {
+        let path: String = try requirePath()
+        guard path.hasPrefix("/dev/loop"), let bytes = try await client.size(of: image) else {
+            return
+        }
+        try await execute(["truncate", "--size", ">\(bytes)", file])
+        try await execute(["losetup", "--set-capacity", path])
+    }
+}
+
+enum Mounts {
+    /// Touches no mount: a blocklisted one fails, and one that is cut off hangs.
+    static func has(_ path: String) throws -> Bool {
+        let slash: String.Index = path.lastIndex(of: "/") ?? path.startIndex
+        guard let parent = realpath(String(path[..<slash]), nil) else { return false }
+        defer { free(parent) }
+        let real: String = (String(cString: parent) + path[slash...]).replacing(" ", with: "\\040")
+        return try SystemFile.text(of: "/proc/self/mounts").split(separator: "\n").contains {
+            $0.split(separator: " ", maxSplits: 2).dropFirst().first == real[...]
+        }
+    }
+
+    static func unmount(_ path: String) async throws {
+        guard try has(path) else { return }
+        try await execute(["umount", "--no-canonicalize", path], limit: .minutes(10))
+    }
+}

@@ -1,0 +1,86 @@
+import Base
+import ContainerRuntime
+import Glibc
+import HostSystem
+package import Kubelet
+package import NodeConfiguration
+import Objects
+import ReplicatedStorage
+
+/// The CSI node service of replicated volumes.
+package struct RBDDriver: BuiltInDriver {
+    private let client: CephClient
+
+    package init(_ configuration: MachineConfiguration) { client = CephClient(configuration) }
+
+    package var plugin: CSIPlugin {
+        var plugin: CSIPlugin = CSIPlugin(
+            name: StorageCluster.driver, endpoint: "built-in:rbd", nodeID: client.files.node)
+        plugin.capabilities = [.staging, .statistics, .expansion, .singleNodeMultiWriter]
+        return plugin
+    }
+
+    package var isAvailable: Bool {
+        CephFiles.exists(client.files.settings) && RBDDevice.missingPackages.isEmpty
+    }
+
+    private func volume(at point: CSIMountPoint) throws -> AttachedVolume {
+        guard PersistentVolume.isImageName(point.handle), let uid = point.attachmentUID else {
+            throw StorageError("replicated volumes need a PVC and a VolumeAttachment")
+        }
+        let name: String = VolumeAttachment.name(
+            driver: point.driver, handle: point.handle, node: client.files.node)
+        return AttachedVolume(
+            device: RBDDevice(image: point.handle, client: client),
+            attachment: ObjectKey(.volumeAttachments, name: name), attachmentUID: uid,
+            directory: point.isBlock ? nil : point.path())
+    }
+
+    package func mount(_ call: CSICall) async throws {
+        let volume: AttachedVolume = try volume(at: call.point)
+        guard ["", "ext4"].contains(call.fsType) else {
+            throw StorageError("replicated volumes have ext4; remove the fsType \(call.fsType)")
+        }
+        guard let staging = call.staging else {
+            do {
+                return try await volume.open(mountOptions: call.mountFlags.filter { !$0.isEmpty })
+            } catch {
+                // Not final, so that the kubelet unstages what may be mapped.
+                throw RuntimeError(.unavailable, "\(error)")
+            }
+        }
+        let target: String = call.point.path()
+        guard try !Mounts.has(target) else { return }
+        var source: String = staging.path()
+        if call.point.isBlock {
+            source = try volume.device.requirePath()
+            _ = try File(opening: target, O_WRONLY | O_CREAT)
+        } else {
+            guard try Mounts.has(source) else { throw StorageError("\(source) is not mounted") }
+            try Folder.make(target)
+        }
+        try await execute(["mount", "-o", call.isReadOnly ? "bind,ro" : "bind", source, target])
+    }
+
+    package func unmount(_ point: CSIMountPoint) async throws {
+        guard point.podUID == nil else { return try await Mounts.unmount(point.path()) }
+        try await volume(at: point).close()
+    }
+
+    package func expand(_ call: CSICall) async throws {
+        let device: RBDDevice = try volume(at: call.point).device
+        try await device.refreshSize()
+        guard !call.point.isBlock else { return }
+        try await execute(["resize2fs", device.requirePath()], limit: .minutes(30))
+    }
+
+    package func statistics(_ call: CSICall) async throws -> MachineStatistics.FileSystem {
+        try await onThreadOfItsOwn {
+            let path: String = call.point.path()
+            guard call.point.isBlock else { return MachineStatistics.FileSystem(of: path) }
+            var figures: MachineStatistics.FileSystem = MachineStatistics.FileSystem()
+            figures.capacityBytes = try OSDDisk.size(ofDevice: path)
+            return figures
+        }
+    }
+}

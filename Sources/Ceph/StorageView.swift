@@ -1,0 +1,68 @@
+import APIResources
+import Base
+package import Daemon
+import Gossip
+import JSON
+import Objects
+import Raft
+package import ReplicatedStorage
+import Store
+
+/// What the ``StorageAgent`` sees of its daemon.
+package struct StorageView: Sendable {
+    let snapshot: Snapshot
+    /// Before, the Store may be an old one.
+    let isCurrent: Bool
+    let hasLeader: Bool
+    let gossip: [String: GossipMember.Status]
+
+    /// - Parameter members: the nodes whose liveness matters.
+    package init(_ core: borrowing DaemonCore, members: [String]) {
+        snapshot = core.store.snapshot
+        isCurrent = core.currentRegistry != nil
+        hasLeader = core.raft.leader != nil
+        var gossip: [String: GossipMember.Status] = [:]
+        for name in members.compactMap({ MachineName($0) }) {
+            gossip[name.text] = core.gossip[name]?.status
+        }
+        gossip[core.configuration.name.text] = .alive
+        self.gossip = gossip
+    }
+
+    package var report: StorageReport? {
+        guard let secret = self[StorageCluster.key] else { return nil }
+        let cluster: StorageCluster? = StorageCluster(secret: secret.json)
+        // Nobody is left to say so.
+        if let cluster, cluster.coordinator(among: alive) == nil {
+            return StorageReport(cluster, nil)
+        }
+        return self[StorageReport.key].flatMap { StorageReport(configMap: $0.json) }
+    }
+
+    subscript(key: ObjectKey) -> Document? {
+        snapshot[
+            Key(group: "", resource: key.resource.plural, namespace: key.namespace, name: key.name)]
+    }
+
+    func documents(_ resource: Resource) -> [Document] {
+        snapshot.list(.resource(group: resource.group, resource: resource.plural)).map(\.document)
+    }
+
+    func all<Object: KubernetesObject>() -> [Object] {
+        documents(Object.resource)
+            .compactMap { StoredObject.read($0.bytes, resourceVersion: $0.modRevision.number) }
+            .map { Object($0) }
+    }
+
+    var alive: Set<String> { Set(gossip.filter { [.alive, .suspect].contains($1) }.keys) }
+
+    /// Those that failed or were shut down. Ceph outlives a daemon that only restarts.
+    var lost: Set<String> {
+        Set(
+            gossip.filter { name, status in
+                status == .failed
+                    || (status == .left
+                        && Node(self[ObjectKey(.nodes, name: name)]?.json ?? [:]).isShuttingDown)
+            }.keys)
+    }
+}

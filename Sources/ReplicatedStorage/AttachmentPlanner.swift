@@ -1,0 +1,86 @@
+import JSON
+package import Objects
+
+/// Decides who may write to an image.
+///
+///     attached ──node maps it──► client recorded ──node unmaps it──► client removed ──► deleted
+///                                      └──deleted meanwhile──► client blocklisted ──► gone
+///
+/// Invariants:
+/// 1. An image has at most one VolumeAttachment that is attached.
+/// 2. A client writes only after its address is in that VolumeAttachment, with a finalizer.
+/// 3. An address leaves it only when the client has unmapped the image, or is blocklisted.
+package enum AttachmentPlanner {
+    private static let clientsAnnotation: String = "podmesh.io/ceph-clients"
+
+    /// For the coordinator.
+    package static func tasks(_ objects: StorageObjects) -> [StorageTask] {
+        let own: [VolumeAttachment] = objects.attachments.filter {
+            $0.driver == StorageCluster.driver
+        }
+        var images: [String?: String] = [:]
+        for volume in objects.volumes { images[volume.name] = volume.image }
+        var holders: [String?: String] = [:]
+        for one in own where one.isAttached { holders[images[one.persistentVolumeName]] = one.name }
+        return own.compactMap { attachment in
+            if attachment.isBeingDeleted, attachment.hasStorageFinalizer {
+                return StorageTask(
+                    attachment, or: "FailedDetachVolume",
+                    blocklist(clients(of: attachment)) + [.write(record([], in: attachment))])
+            }
+            guard !attachment.isAttached, !attachment.isBeingDeleted else { return nil }
+            guard let image = images[attachment.persistentVolumeName] else {
+                return conclude(attachment, error: "its volumeHandle is no valid RBD image name")
+            }
+            let holder: String? = holders[image]
+            holders[image] = holder ?? attachment.name
+            return conclude(attachment, error: holder.map { "VolumeAttachment \($0) holds it" })
+        }
+    }
+
+    private static func conclude(_ attachment: VolumeAttachment, error: String?) -> StorageTask? {
+        guard error == nil || error != attachment.attachError else { return nil }
+        let failure: JSON = error.map { ["message": .string($0)] } ?? .null
+        let status: JSON = ["attached": .bool(error == nil), "attachError": failure]
+        return StorageTask(
+            attachment, or: "FailedAttachVolume",
+            [.write(attachment.patch(["status": status], subresource: "status"))])
+    }
+
+    /// What a node does between mapping an image and writing to it; nil if it may not.
+    ///
+    /// - Parameters:
+    ///   - before: the image's watchers before it was mapped. A snapshot restore may forget
+    ///     them. They are blocklisted last, when the write has shown that none is a successor.
+    ///   - after: those since.
+    package static func admission(
+        under attachment: VolumeAttachment, before: [String], after: [String]
+    ) -> StorageTask? {
+        let own: [String] = after.filter { !before.contains($0) }
+        guard attachment.isAttached, !attachment.isBeingDeleted, !own.isEmpty else { return nil }
+        let earlier: [String] = clients(of: attachment)
+        return StorageTask(
+            attachment, or: "FailedMount",
+            blocklist(earlier) + [.write(record(own, in: attachment))]
+                + blocklist(before.filter { !earlier.contains($0) }))
+    }
+
+    /// None says that the node has unmapped the image.
+    package static func record(_ clients: [String], in attachment: VolumeAttachment) -> ObjectWrite
+    {
+        let list: JSON = clients.isEmpty ? .null : .string(clients.joined(separator: ","))
+        let finalizers: JSON = attachment.finalizers(withOurs: !clients.isEmpty)
+        return attachment.patch([
+            "metadata": ["annotations": [clientsAnnotation: list], "finalizers": finalizers]
+        ])
+    }
+
+    private static func clients(of attachment: VolumeAttachment) -> [String] {
+        (attachment.metadata.annotations[clientsAnnotation] ?? "").split(separator: ",")
+            .map(String.init)
+    }
+
+    private static func blocklist(_ clients: [String]) -> [StorageTask.Step] {
+        clients.map { .blocklist(client: $0) }
+    }
+}

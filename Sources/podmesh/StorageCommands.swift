@@ -1,0 +1,137 @@
+import ArgumentParser
+import Base
+import Ceph
+import ClusterAdmin
+import HostSystem
+import NodeConfiguration
+import NodeSetup
+
+extension ConfigurationOption {
+    func storage() throws -> StorageAdministration {
+        StorageAdministration(try read()) { remark("\($0)\n") }
+    }
+}
+
+struct StorageCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "storage",
+        abstract: "Run the StorageClass \"replicated\" on Ceph, and copy PVCs.",
+        subcommands: [
+            Enable.self, Status.self, Disable.self, Recover.self, Export.self, Import.self,
+        ])
+
+    struct Enable: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Make this node a storage node, or grow its storage.",
+            discussion: "Run it on three nodes. It is safe to repeat.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Option(help: "Use a file of this size in the data directory, such as 50Gi.")
+        var size: String?
+
+        @Option(help: "Use this empty disk or partition.")
+        var device: String?
+
+        @Flag(name: .customLong("default"), help: "Make \"replicated\" the default StorageClass.")
+        var asDefault: Bool = false
+
+        func run() async throws {
+            guard size == nil || device == nil,
+                let disk = size.flatMap({ OSDDisk(size: $0) }) ?? device.map(OSDDisk.device)
+            else { throw ValidationError("give either --size, such as 50Gi, or --device") }
+            try requireRoot()
+            let configuration: MachineConfiguration = try machine.read()
+            if let skew = try await Doctor(configuration).clockSkew().first {
+                throw CleanExit.failure("Ceph needs synchronized clocks: \(skew)")
+            }
+            try await StorageSetup(configuration) { remark("\($0)\n") }
+                .enable(on: disk, asDefault: asDefault)
+        }
+    }
+
+    struct Status: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Show the health, free space, nodes and volumes of replicated storage.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Option(name: .shortAndLong, help: "The output format.")
+        var output: OutputForm = .table
+
+        func run() async throws {
+            try requireRoot()
+            print(StorageTable.text(try await machine.storage().status(), as: output))
+        }
+    }
+
+    struct Disable: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Take a node out of replicated storage, unless its copies are needed.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Argument(help: "The node. (default: this one)")
+        var node: String?
+
+        @Flag(help: "Accept fewer than three copies. The last one is never dropped.")
+        var force: Bool = false
+
+        func run() async throws {
+            try requireRoot()
+            try await machine.storage().disable(node ?? machine.read().name.text, isForced: force)
+        }
+    }
+
+    struct Recover: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Continue with this node's copies when the other storage nodes are lost.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Flag(help: "Do not ask for confirmation.")
+        var yes: Bool = false
+
+        func run() async throws {
+            try requireRoot()
+            try await machine.storage().recover { if !yes { try confirm() } }
+        }
+    }
+
+    struct Copy: ParsableArguments {
+        @OptionGroup var machine: ConfigurationOption
+
+        @Option(name: .shortAndLong, help: "The namespace of the PVC.")
+        var namespace: String = "default"
+
+        @Argument(help: "The name of the PVC.")
+        var pvc: String
+
+        @Argument(help: "A tar archive, or the raw image of a block volume.", completion: .file())
+        var file: String
+
+        func archive() throws -> VolumeArchive {
+            try requireRoot()
+            return try VolumeArchive(machine.read(), claim: pvc, namespace: namespace, file: file)
+        }
+    }
+
+    struct Export: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Copy a PVC's contents to a file.",
+            discussion: "A replicated PVC may be in use. For a local one, run this on its node.")
+
+        @OptionGroup var copy: Copy
+
+        func run() async throws { try await copy.archive().export() }
+    }
+
+    struct Import: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Fill a new PVC from a file.")
+
+        @OptionGroup var copy: Copy
+
+        func run() async throws { try await copy.archive().import() }
+    }
+}

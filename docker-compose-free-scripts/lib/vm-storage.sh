@@ -1,0 +1,67 @@
+# shellcheck shell=sh disable=SC2154,SC2016 # Variables are set by test-vms, or on the VMs.
+# test-vms --storage: replicated storage with the kernel's client, on two versions of Ceph.
+
+in_store() { kubectl exec store-0 -- sh -ec "$1"; }
+has_store_on() { kubectl get pod store-0 --output wide | grep " Running .* $1 "; }
+is_replicated() { on 1 podmesh storage status | grep 'is healthy'; }
+
+deploy_store() {
+    kubectl cordon vm-1 vm-3
+    kubectl create --filename - <<END
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: store}
+spec:
+  selector: {matchLabels: {app: store}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 64Mi}}}
+  template:
+    metadata: {labels: {app: store}}
+    spec:
+      containers:
+        - name: main
+          image: busybox
+          command: [sh, -c, "trap exit TERM; sleep 9999 & wait"]
+          volumeMounts: [{name: data, mountPath: /data}]
+END
+    await "the kernel's client serves the volume" in_store 'grep "^/dev/rbd.* /data " /proc/mounts'
+    kubectl uncordon vm-1
+}
+
+test_storage() {
+    on 1 cat /etc/podmesh/kubeconfig >"$KUBECONFIG"
+    for number in 1 2 3; do on $number podmesh storage enable --size 2Gi --default; done
+    await "there are three copies" is_replicated
+    deploy_store
+    kubectl patch pvc data-store-0 --patch '{"spec":{"resources":{"requests":{"storage":"256Mi"}}}}'
+    await "the file system grows while it is mounted" in_store 'df -m /data | grep " 2[0-9][0-9] "'
+
+    daemons=$(on 2 'pgrep "^ceph-(mon|osd)"')
+    on 2 systemctl restart podmesh
+    expect "Ceph outlives the daemon" test "$(on 2 'pgrep "^ceph-(mon|osd)"')" = "$daemons"
+    await "the volume takes a write" in_store 'echo kept | dd of=/data/file conv=fsync'
+    await "the restart is over" sh -c '! kubectl describe node vm-2 | grep podmesh.io/restarting'
+
+    ip link set tap2 nomaster
+    await "the volume follows its Pod out of a partition" has_store_on vm-1
+    ip link set tap2 master vms
+    await "the blocklisted client is unmapped" on 2 '! ls /dev/rbd[0-9]*'
+    await "the copies are rebuilt" is_replicated
+    on 3 podmesh storage enable --size 2200Mi
+    await "vm-3 has grown" is_replicated
+
+    boot_id=$(on 1 cat /proc/sys/kernel/random/boot_id)
+    on 1 systemctl reboot || true
+    await "vm-1 reboots with the volume" on 1 "! grep $boot_id /proc/sys/kernel/random/boot_id"
+    await "its Ceph starts by itself" is_replicated
+    await "the volume takes a write" in_store 'echo twice | dd of=/data/second conv=fsync'
+
+    each cut_vm_power
+    # The shared SSH connections went with them.
+    rm -f "/run/podmesh-vms-$$"-*
+    sleep 2
+    each boot
+    await "both writes survive a power cut of all nodes" \
+        in_store 'grep kept /data/file; grep twice /data/second'
+}
