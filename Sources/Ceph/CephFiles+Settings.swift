@@ -35,6 +35,8 @@ extension CephFiles {
     }
 
     private static let tuning: String = """
+        # Debian 13's osd_class_dir is a relative path.
+        chdir = /
         admin_socket =
         log_file =
         mon_cluster_log_to_file = false

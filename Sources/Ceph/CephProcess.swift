@@ -36,6 +36,7 @@ struct CephProcess: Sendable {
         }
         try await onThreadOfItsOwn {
             Self.becomeIOFlusher()
+            dropPriority()
             try Folder.make(CephFiles.run)
             let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
             let pid: Int32 = try DetachedProcess.start(program, words, environment: [], log: log)
@@ -47,14 +48,13 @@ struct CephProcess: Sendable {
     }
 
     /// Sets what the child inherits from this thread: `PR_SET_IO_FLUSHER` (prctl(2)), so that its
-    /// allocations never wait for the writeback that it serves, and less priority than the daemon.
+    /// allocations never wait for the writeback that it serves.
     private static func becomeIOFlusher() {
         typealias Prctl = @convention(c) (Int32, UInt, UInt, UInt, UInt) -> Int32
         // Swift does not import variadic functions.
         if let symbol = dlsym(nil, "prctl") {
             _ = unsafeBitCast(symbol, to: Prctl.self)(57, 1, 0, 0, 0)
         }
-        setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
     }
 
     /// Returns whether it ran, and ended in order.

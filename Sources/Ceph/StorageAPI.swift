@@ -1,5 +1,6 @@
 import Base
 import ClusterSetup
+import Glibc
 import HostSystem
 import JSON
 import NIOCore
@@ -79,13 +80,17 @@ struct StorageError: Error, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 }
 
+/// For a thread whose children must not inherit the daemon's priority.
+func dropPriority() { setpriority(.init(PRIO_PROCESS.rawValue), 0, 0) }
+
 /// Runs a program without holding up a task's thread.
 @discardableResult
 func execute(_ words: [String], input: String = "", limit: Span = .seconds(30)) async throws
     -> String
 {
     try await onThreadOfItsOwn {
-        try SystemCommand.run(words[0], Array(words.dropFirst()), input: input, limit: limit)
+        dropPriority()
+        return try SystemCommand.run(words[0], Array(words.dropFirst()), input: input, limit: limit)
     }
 }
 

@@ -157,12 +157,15 @@ package actor StorageAgent {
     }
 
     private func report(on cluster: StorageCluster, _ last: StorageReport?) async throws -> Span {
+        let start: Instant = .now
         let state: CephState? = try? await client.state()
         guard self.cluster == cluster else { return .zero }
         let report: StorageReport = StorageReport(cluster, state)
         for write in report.writes where report != last { try await client.api.perform(write) }
         if let state { try await client.adjustPool(state) }
-        return .seconds(report == last && state?.isSettled == true ? 60 : 10)
+        guard report != last || state?.isSettled != true else { return .minutes(1) }
+        // On a slow machine, Ceph's tools would take the CPU that its recovery needs.
+        return min(.minutes(1), .seconds(5) + (Instant.now - start) * 3)
     }
 
     /// For `podmesh doctor`.

@@ -11,13 +11,14 @@ actor Lanes {
         ?? min(8, ProcessInfo.processInfo.activeProcessorCount + 1)
     /// The longest suites start first, so that none is left to run by itself at the end.
     private static let first = [
-        "Clients", "StorageMaintenance", "Installed", "NewerRuntime", "Failures",
-        "KubectlAndInformers", "Outages",
+        "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
         "Applications", "Reboots", "Recovery", "Guides", "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
-    private static let alone = ["Dashboard", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage"]
+    private static let alone = [
+        "Dashboard", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage", "StorageMaintenance",
+    ]
 
     private var free = Array(0..<max(1, count))
     private var waiting: [String] = []
