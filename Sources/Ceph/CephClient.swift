@@ -20,9 +20,9 @@ struct CephClient: Sendable {
     }
 
     @discardableResult
-    func ceph(_ words: [String], input: String = "") async throws -> JSON {
+    func ceph(_ words: [String], limit: Span = .seconds(30)) async throws -> JSON {
         let line: [String] = ["ceph", "--conf", files.settings, "--format", "json"] + words
-        return Self.json(try await execute(line, input: input))
+        return Self.json(try await execute(line, limit: limit))
     }
 
     @discardableResult
@@ -137,7 +137,9 @@ struct CephClient: Sendable {
                 guard client.wholeMatch(of: /[0-9.]+:0\/[1-9][0-9]*/) != nil else {
                     throw StorageError("\(client) is not the address of a Ceph client")
                 }
-                try await ceph(["osd", "blocklist", "add", client, Self.blocklistSeconds])
+                // On an overloaded node, attempts with the usual limit might never finish.
+                try await ceph(
+                    ["osd", "blocklist", "add", client, Self.blocklistSeconds], limit: .minutes(3))
             case .write(let write): try await api.perform(write)
             case .warn(let reason, let message):
                 try await api.perform(task.event(reason, message, at: .now))

@@ -85,12 +85,12 @@ func dropPriority() { setpriority(.init(PRIO_PROCESS.rawValue), 0, 0) }
 
 /// Runs a program without holding up a task's thread.
 @discardableResult
-func execute(_ words: [String], input: String = "", limit: Span = .seconds(30)) async throws
+func execute(_ words: [String], limit: Span = .seconds(30)) async throws
     -> String
 {
     try await onThreadOfItsOwn {
         dropPriority()
-        return try SystemCommand.run(words[0], Array(words.dropFirst()), input: input, limit: limit)
+        return try SystemCommand.run(words[0], Array(words.dropFirst()), limit: limit)
     }
 }
 
