@@ -9,7 +9,7 @@ install_anew() {
 
 # choose_victim RUN: sets $victim, the leader in every other run, and $survivor, whose API is used.
 choose_victim() {
-    victim=$(leader)
+    victim=$(leader machine-1)
     [ $(($1 % 2)) = 0 ] || victim=$(machines | grep --invert-match "$victim" | shuf --head-count 1)
     survivor=$(machines | grep --invert-match "$victim" | head -n 1)
     sed --in-place "s|https://[0-9.]*|https://$(address_of "$survivor")|" "$KUBECONFIG"

@@ -59,8 +59,10 @@ time_service() {
     wait
 }
 
+# leader [NODE-TO-ASK]
+# shellcheck disable=SC2120 # Other files pass one.
 leader() {
-    in_machine "$(answering_member)" podmesh members | awk '$4 == "leader" {print $1}'
+    in_machine "${1:-$(answering_member)}" podmesh members | awk '$4 == "leader" {print $1}'
 }
 
 # bench_failover failover|leader|stateful|service
