@@ -25,7 +25,6 @@ start_application() {
     kubectl cordon --selector "kubernetes.io/hostname!=$2"
     kubectl create deployment bench --image "$1" -- sh -c 'trap exit TERM; sleep 3600 & wait'
     kubectl rollout status deployment/bench --timeout 300s
-    "$scripts/registry" throttle 50
     kubectl uncordon --selector kubernetes.io/hostname
     for _ in $(seq 300); do
         ! in_machine "$2" podmesh failover "$2" | grep 'deployment/bench .* moves' || return 0
@@ -41,6 +40,7 @@ bench_application() {
         choose_victim "$run"
         if [ "$1" = application ]; then tag=1; else tag=latest; fi
         start_application "bench-$run:$tag" "$victim" >/dev/null
+        "$scripts/registry" throttle 50 >/dev/null
         [ "$1" = application ] || stop_registry
         sync
         time_replacement "$victim" 1
