@@ -9,7 +9,8 @@ await() {
     until "$@"; do
         [ "$(date +%s)" -lt "$deadline" ] ||
             fail "timed out waiting for $what: $(kubectl get pods,volumeattachments --output wide
-                cat "$state/store/violations")"
+                kubectl events --types Warning | tail
+                grep -s . "$state/store/violations")"
         sleep 0.05
     done
 }
