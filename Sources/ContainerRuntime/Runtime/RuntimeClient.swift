@@ -88,7 +88,15 @@ package final class RuntimeClient: Sendable {
             groups = groups.filter { $0.value > now }
             return groups.keys
         }
-        for group in groups { _ = try? CgroupFolders.removeIfEmpty(group) }
+        for group in groups { try? clearGoneGroup(group) }
+    }
+
+    /// Kills what the runtime has forgotten in the cgroup of a Pod that has ended, such as a
+    /// `runc init`. The next sweep then removes the cgroup.
+    private func clearGoneGroup(_ group: String) throws {
+        guard try !removeCgroup(group) else { return }
+        // A static Pod may return with the same UID; its sandbox takes this lock first.
+        goneGroups.withLockedValue { if $0[group] != nil { CgroupFolders.kill(group) } }
     }
 
     func watchGroup(_ group: String, isGone: Bool) {
@@ -221,8 +229,9 @@ package final class RuntimeClient: Sendable {
     ) async throws {
         try await onThreadOfItsOwn { [self] in
             ImageMounts(endpoint: endpoint).removeAll(of: path)
-            for cgroup in cgroups where try removeCgroup(cgroup) {
+            for cgroup in cgroups {
                 watchGroup(cgroup, isGone: true)
+                try clearGoneGroup(cgroup)
             }
             try PodFiles.removePodDirectory(path, logDirectory: logDirectory)
         }
