@@ -38,6 +38,8 @@ package struct NodeReset: Sendable {
         try services.stopDaemon()
         let stopped: Int = time(nil) + 1
         if access(configuration.dataDirectory, F_OK) == 0 {
+            // A process that exits loses its command line before it closes its files.
+            _ = try DataDirectory.lock(configuration.dataDirectory, waiting: .seconds(30))
             try FileTree.remove(try DataDirectory.forget(configuration.dataDirectory))
         }
         try Folder.remove(NodeUp.kubeconfigPath)

@@ -198,7 +198,8 @@ extension JourneyTests {
             #expect(kept.errors.contains("would lose quorum"), "\(kept)")
             try await shell(others[0], "pkill --exact podmesh")
             try await shell(last, "podmesh members remove \(others[0]) --yes")
-            try await shell(others[0], "podmesh reset --yes")
+            // The lock outlasts the process list's entry, as with a daemon that is slow to exit.
+            try await shell(others[0], "flock /var/lib/podmesh/lock sleep 5 & podmesh reset --yes")
         }
     }
 }
