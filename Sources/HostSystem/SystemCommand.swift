@@ -12,19 +12,20 @@ package enum SystemCommand {
     package static func run(
         _ program: String, _ arguments: [String], input: String = "", limit: Span = .minutes(1)
     ) throws(ShellError) -> String {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/timeout")
-        process.arguments =
-            ["--verbose", "--kill-after=5", "\(limit.seconds)", program] + arguments
         let (stdin, output, errors) = (Pipe(), Pipe(), Pipe())
-        process.standardInput = stdin
-        process.standardOutput = output
-        process.standardError = errors
-        do {
-            try process.run()
-        } catch {
-            throw ShellError(.other, "run \(program)", underlying: "\(error)")
+        let ends: [FileHandle] = [
+            stdin.fileHandleForReading, output.fileHandleForWriting, errors.fileHandleForWriting,
+        ]
+        guard ends.allSatisfy({ $0.fileDescriptor >= 0 }) else {
+            throw .system("run \(program)", EMFILE)
         }
+        let process: Int32 = try Spawn(
+            program: "/usr/bin/timeout",
+            arguments: ["timeout", "--verbose", "--kill-after=5", "\(limit.seconds)", program]
+                + arguments,
+            environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" }
+        ).start(standard: ends.map(\.fileDescriptor))
+        for end in ends { try? end.close() }
         // Read beside the output: a program that complains at length would wait for its reader.
         let complaint = Mutex("")
         let reading = DispatchGroup()
@@ -37,8 +38,7 @@ package enum SystemCommand {
         try? stdin.fileHandleForWriting.close()
         let text = Self.text(of: output)
         reading.wait()
-        process.waitUntilExit()
-        guard process.terminationStatus == 0 else {
+        guard Spawn.wait(for: process) else {
             throw ShellError(
                 .other, "run \(program) \(arguments.joined(separator: " "))",
                 underlying: complaint.withLock { $0 }
