@@ -51,5 +51,6 @@ bench_application() {
             kubectl delete deployment bench --cascade=foreground
         } >/dev/null
         await "the return of $victim" has_no_taints
-    done | summary "$1" s
+    done >"$state/times"
+    summary "$1" s <"$state/times"
 }
