@@ -9,6 +9,9 @@ struct CephProcess: Sendable {
     private let words: [String]
 
     private static let logBytesMax: Int = 10 << 20
+    /// An OSD's address ends in its PID by default. If a reboot gives it the same one, the monitors
+    /// take it for the process that is still marked up, and it never serves.
+    private static let environment: [String] = ["CEPH_USE_RANDOM_NONCE=1"]
 
     init(_ name: String, _ words: [String]) { (self.name, self.words) = (name, words) }
 
@@ -39,7 +42,8 @@ struct CephProcess: Sendable {
             dropPriority()
             try Folder.make(CephFiles.run)
             let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
-            let pid: Int32 = try DetachedProcess.start(program, words, environment: [], log: log)
+            let pid: Int32 = try DetachedProcess.start(
+                program, words, environment: Self.environment, log: log)
             try record.write(Array("\(pid)".utf8))
             Systemd.leaveUnit(forCgroup: "podmesh-ceph", process: pid)
             try? File(opening: "/proc/\(pid)/oom_score_adj", O_WRONLY).write(Array("-999".utf8))

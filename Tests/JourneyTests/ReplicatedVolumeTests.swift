@@ -8,6 +8,13 @@ extension JourneyTests {
             async throws
         {
             let trial = try await StorageTrial()
+            // A power cut may give an OSD its former PID, but must change its address.
+            try await trial.cluster.administer(
+                "machine-1",
+                """
+                ceph --conf podmesh/ceph/ceph.conf osd dump | grep '^osd.0 up' |
+                    grep --invert-match "/$(pgrep --exact ceph-osd)\\b"
+                """)
             for fault in StorageTrial.Fault.allCases { try await trial.suffer(fault) }
             try await trial.database.verifyAndDelete()
         }
