@@ -97,6 +97,10 @@ signal_all() {
         for process in $now; do kill -s "$2" "$process" 2>/dev/null || true; done
         before=$now
     done
+    # What `podmesh up` has started through nsenter is outside the machine's cgroup.
+    if [ "$2" != KILL ] && is_installed "$1" && first=$(pid_of "$1"); then
+        pkill --signal "$2" --ns "$first" --nslist pid
+    fi
 }
 
 # on_fresh_machine COMMAND…: on one that is no member of any cluster, in place of the present ones.
