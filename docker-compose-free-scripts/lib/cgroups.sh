@@ -46,6 +46,19 @@ processes_of() {
     find "$hierarchy/$bridge/$1" -name cgroup.procs -exec cat {} + 2>/dev/null || true
 }
 
+# signal_all NAME SIGNAL: to every process of the machine, until no new one turns up.
+signal_all() {
+    before=
+    while now=$(processes_of "$1" | sort); [ "$now" != "$before" ]; do
+        for process in $now; do kill -s "$2" "$process" 2>/dev/null || true; done
+        before=$now
+    done
+    # What `podmesh up` has started through nsenter is outside the machine's cgroup.
+    if [ "$2" != KILL ] && is_installed "$1" && first=$(pid_of "$1"); then
+        pkill --signal "$2" --ns "$first" --nslist pid
+    fi
+}
+
 # remove_cgroup [NAME]: with all below it (all machines' when no name is given).
 remove_cgroup() {
     for hierarchy in $(cgroup_roots); do

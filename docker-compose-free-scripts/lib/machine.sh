@@ -90,19 +90,6 @@ in_machine() {
         env PATH="/run/podmesh/bin:$PATH" "$@"
 }
 
-# signal_all NAME SIGNAL: to every process of the machine, until no new one turns up.
-signal_all() {
-    before=
-    while now=$(processes_of "$1" | sort); [ "$now" != "$before" ]; do
-        for process in $now; do kill -s "$2" "$process" 2>/dev/null || true; done
-        before=$now
-    done
-    # What `podmesh up` has started through nsenter is outside the machine's cgroup.
-    if [ "$2" != KILL ] && is_installed "$1" && first=$(pid_of "$1"); then
-        pkill --signal "$2" --ns "$first" --nslist pid
-    fi
-}
-
 # on_fresh_machine COMMAND…: on one that is no member of any cluster, in place of the present ones.
 on_fresh_machine() {
     "$scripts/down"
