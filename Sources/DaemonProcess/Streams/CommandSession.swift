@@ -9,6 +9,9 @@ struct CommandSession: Sendable {
     private let form: CommandProtocol
     private let socket: WebSocketConnection
 
+    /// How long a command may take to read what its client sent before it closed the connection.
+    static let inputGrace: Duration = .seconds(30)
+
     init(_ command: RemoteCommand, _ form: CommandProtocol, _ socket: WebSocketConnection) {
         self.command = command
         self.form = form
@@ -39,7 +42,11 @@ struct CommandSession: Sendable {
 
     private func send(_ channel: RemoteCommandChannel, _ bytes: [UInt8]) async throws {
         guard let message = form.encode(channel, bytes) else { return }
-        try await socket.send(message)
+        do {
+            try await socket.send(message)
+        } catch where command.isPiped && !Task.isCancelled {
+            // The client is gone, but its input may still be on its way.
+        }
     }
 
     private func carryInput(to input: RemoteCommandInput) async {
@@ -57,7 +64,14 @@ struct CommandSession: Sendable {
                 return
             }
         }
+        // Before v5, closing the connection is the only way to end the input.
+        if command.isPiped { try? await input.closeStdin() }
         // A client that said goodbye reads nothing more, and its session ends.
         if !Task.isCancelled { await StreamSession.close(socket.channel, socket.source) }
     }
+}
+
+extension RemoteCommand {
+    /// Whether it is an exec that reads its client's data, such as an upload.
+    var isPiped: Bool { if case .exec = target { stdin && !tty } else { false } }
 }

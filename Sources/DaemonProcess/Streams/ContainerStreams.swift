@@ -120,7 +120,8 @@ struct ContainerStreams: Sendable {
             unnamed: CommandProtocol.oldest.name)
         guard let agreement else { return refuseUpgrade(client.exchange) }
         let form = CommandProtocol.named(agreement.name)
-        serve(client.exchange) { [runtime] exchange in
+        let grace: Duration = command.isPiped ? CommandSession.inputGrace : .zero
+        serve(client.exchange, grace: grace) { [runtime] exchange in
             let socket = try await WebSocketConnection.upgrade(
                 exchange, by: agreement, isText: form.isBase64)
             await CommandSession(command, form, socket).run(in: runtime)
@@ -130,11 +131,11 @@ struct ContainerStreams: Sendable {
     /// Does the work of one session, as long as the client is there. What fails before the answer
     /// has begun is the answer.
     private func serve(
-        _ exchange: HTTPExchange,
+        _ exchange: HTTPExchange, grace: Duration = .zero,
         _ work: @escaping @Sendable (HTTPExchange) async throws -> Void
     ) {
         jobs.add {
-            await StreamSession.whileOpen(exchange.channel) {
+            await StreamSession.whileOpen(exchange.channel, grace: grace) {
                 do {
                     try await work(exchange)
                 } catch {

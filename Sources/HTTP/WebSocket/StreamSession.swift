@@ -8,11 +8,16 @@ package enum StreamSession {
 
     /// Does the work, which closes the connection at its end; a client that goes away ends it, also
     /// while the other side is silent.
+    ///
+    /// - Parameter grace: how long the work may go on after that.
     package static func whileOpen(
-        _ channel: any Channel, _ work: @escaping @Sendable () async -> Void
+        _ channel: any Channel, grace: Duration, _ work: @escaping @Sendable () async -> Void
     ) async {
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { try? await channel.closeFuture.get() }
+            group.addTask {
+                try? await channel.closeFuture.get()
+                try? await Task.sleep(for: grace)
+            }
             group.addTask { await work() }
             await group.next()
             group.cancelAll()
