@@ -99,6 +99,56 @@ import Testing
         #expect(harness.addresses(of: "d") == ["192.168.0.252"])
     }
 
+    private static var pooled: ControlHarness {
+        cluster(["loadBalancer.addresses": "192.0.2.0/28"])
+    }
+
+    @Test(arguments: [
+        "metallb.universe.tf/loadBalancerIPs", "metallb.io/loadBalancerIPs", "lbipam.cilium.io/ips",
+        "kube-vip.io/loadbalancerIPs",
+    ])
+    func `an annotation chooses the address, but never takes it away`(name: String) {
+        var harness = Self.pooled
+        harness.expose("web", annotations: .object([name: "2001:db8::1, 192.0.2.9"]))
+        #expect(harness.addresses(of: "web") == ["192.0.2.9"])
+        let outside: JSON = ["annotations": .object([name: "198.51.100.1"])]
+        harness.write(.patch(ControlHarness.service("web"), ["metadata": outside]))
+        #expect(harness.addresses(of: "web") == ["192.0.2.9"])
+        #expect(harness.messages("AddressUnavailable").first?.hasPrefix(name) == true)
+    }
+
+    @Test func `Services share an address if keys, ports and policies allow it`() {
+        var harness = Self.pooled
+        let key: JSON = ["metallb.universe.tf/allow-shared-ip": "dns"]
+        func spec(_ port: JSON, _ transport: JSON = "TCP", policy: JSON = "Cluster") -> JSON {
+            [
+                "loadBalancerIP": "192.0.2.9", "externalTrafficPolicy": policy,
+                "ports": [["port": port, "protocol": transport]],
+            ]
+        }
+        harness.expose("tcp", spec(53), annotations: key)
+        harness.expose("udp", spec(53, "UDP"), annotations: key)
+        harness.expose("anywhere", annotations: key)
+        harness.expose("same-port", spec(53, "UDP"), annotations: key)
+        harness.expose("local", spec(54, policy: "Local"), annotations: key)
+        harness.expose("stranger", spec(55))
+        harness.lead()
+        harness.settle()
+        for name in ["tcp", "udp", "anywhere"] {
+            #expect(harness.addresses(of: name) == ["192.0.2.9"])
+        }
+        #expect(["same-port", "local", "stranger"].flatMap(harness.addresses).isEmpty)
+        #expect(harness.messages("AddressUnavailable").joined().contains("which has port 53/UDP"))
+    }
+
+    @Test func `externalIPs keep new Services from an address, and renumber none`() {
+        var harness = Self.pooled
+        harness.expose("old")
+        harness.expose("other", ["type": "ClusterIP", "externalIPs": ["192.0.2.1", "192.0.2.2"]])
+        harness.expose("new")
+        #expect(["old", "new"].flatMap(harness.addresses) == ["192.0.2.1", "192.0.2.3"])
+    }
+
     @Test func `Services created at once get different addresses`() {
         var harness = Self.cluster(["loadBalancer.addresses": "192.0.2.0/24"])
         harness.user { api in
@@ -138,10 +188,14 @@ extension ControlHarness {
         ObjectKey(.services, namespace: "default", name: name)
     }
 
-    fileprivate static func exposure(_ name: String, _ fields: JSON) -> ObjectWrite {
+    fileprivate static func exposure(_ name: String, _ fields: JSON, _ annotations: JSON = [:])
+        -> ObjectWrite
+    {
         var spec: JSON = ["type": "LoadBalancer", "ports": [["port": 80, "targetPort": 80]]]
         for (field, value) in fields.object ?? [:] { spec[field] = value }
-        let metadata: JSON = ["name": .string(name), "namespace": "default"]
+        let metadata: JSON = [
+            "name": .string(name), "namespace": "default", "annotations": annotations,
+        ]
         return .create(
             .services, ["apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec])
     }
@@ -151,8 +205,9 @@ extension ControlHarness {
         settle()
     }
 
-    fileprivate mutating func expose(_ name: String, _ fields: JSON = [:]) {
-        write(Self.exposure(name, fields))
+    fileprivate mutating func expose(_ name: String, _ fields: JSON = [:], annotations: JSON = [:])
+    {
+        write(Self.exposure(name, fields, annotations))
     }
 
     fileprivate mutating func annotate(_ node: Int, _ name: String, _ value: String) {

@@ -23,12 +23,15 @@ struct ExposedService: KubernetesObject {
         spec["type"] == "LoadBalancer" && spec["loadBalancerClass"] == nil
     }
 
+    /// For messages.
+    var title: String { "Service \(namespace)/\(name)" }
     var isManaged: Bool { condition(Self.conditionType) != nil }
     var keepsExternalTraffic: Bool { spec["externalTrafficPolicy"] == "Local" }
     var externalIPs: [String] { spec["externalIPs"].strings }
 
-    /// `spec.loadBalancerIP`.
-    var requestedAddress: String? {
+    var selector: [String: String] { spec["selector"].stringMap }
+
+    var loadBalancerIP: String? {
         spec["loadBalancerIP"]?.string.flatMap { $0.isEmpty ? nil : $0 }
     }
 

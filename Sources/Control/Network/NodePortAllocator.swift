@@ -33,12 +33,12 @@ struct NodePortAllocator {
             let isOnNode: Bool = service.externalIPs.contains(where: addresses.contains)
             let ports: [TransportPort] =
                 service.nodePorts + (isOnNode && !service.wantsLoadBalancer ? service.ports : [])
-            for port in ports { owners[port] = Self.name(of: service) }
+            for port in ports { owners[port] = service.title }
         }
     }
 
     mutating func place(_ service: ExposedService) -> LoadBalancerPlacement {
-        let name: String = Self.name(of: service)
+        let name: String = service.title
         for port in service.ports {
             guard let owner = owners[port], owner != name else { continue }
             return Self.conflict("port \(port) is in use by \(owner)", addresses: [])
@@ -56,7 +56,7 @@ struct NodePortAllocator {
         if let requested = service.requestedAddress, free.map(\.description) != [requested] {
             placement.problem = (
                 "AddressUnavailable",
-                "spec.loadBalancerIP \(requested) is ignored, because it is no Ready node's "
+                "\(service.requestOrigin) \(requested) is ignored, because it is no Ready node's "
                     + "address; add it to loadBalancer.addresses in the configuration"
             )
         }
@@ -93,9 +93,5 @@ struct NodePortAllocator {
         let advice: String = "use another port, or set loadBalancer.addresses in the configuration"
         return LoadBalancerPlacement(
             addresses: addresses, problem: ("PortConflict", "\(text); \(advice)"))
-    }
-
-    private static func name(of service: ExposedService) -> String {
-        "Service \(service.namespace)/\(service.name)"
     }
 }

@@ -7,6 +7,8 @@ struct PoolAllocator {
     private let pool: AddressPool
     /// Who has an address, in words.
     private var owners: [IPv4Address: String] = [:]
+    /// The Services that have an address from this allocator.
+    private var users: [IPv4Address: [ExposedService]] = [:]
     private var kept: [ObjectKey: IPv4Address] = [:]
     private var candidates: ArraySlice<IPv4Address>
 
@@ -19,33 +21,45 @@ struct PoolAllocator {
             guard let address = node.internalAddress.flatMap({ IPv4Address($0) }) else { continue }
             owners[address] = "node \(node.name)"
         }
-        for service in services where !service.wantsLoadBalancer {
-            let addresses: [IPv4Address] = service.externalIPs.compactMap { IPv4Address($0) }
-            for address in service.addresses + addresses { take(address, for: service) }
-        }
+        let others: [ExposedService] = services.filter { !$0.wantsLoadBalancer }
+        for service in others { reserve(service.addresses, for: service) }
         let ours: [ExposedService] = services.filter(\.wantsLoadBalancer)
         for service in ours {
             let requested: String? = service.requestedAddress
             keep(service.addresses.first { requested ?? "\($0)" == "\($0)" }, for: service)
         }
+        // Only now, so that they renumber no Service that is served.
+        for service in others {
+            reserve(service.externalIPs.compactMap { IPv4Address($0) }, for: service)
+        }
         // Before any free address is handed out, so that none takes what another has asked for.
         for service in ours where kept[service.key] == nil {
             keep(service.requestedAddress.flatMap { IPv4Address($0) }, for: service)
         }
+        // An annotation may be left over from another load balancer, and must not cost the address.
+        for service in ours where kept[service.key] == nil && service.requestAnnotation != nil {
+            keep(service.addresses.first, for: service)
+        }
     }
 
     mutating func place(_ service: ExposedService) -> LoadBalancerPlacement {
-        if let address = kept[service.key] { return LoadBalancerPlacement(addresses: [address]) }
-        if let requested = service.requestedAddress {
+        let addresses: [IPv4Address] = kept[service.key].map { [$0] } ?? []
+        if let requested = service.requestedAddress, addresses.first?.description != requested {
             let cause: String =
-                IPv4Address(requested).flatMap { owners[$0] }.map { "is in use by \($0)" }
-                ?? "is not in loadBalancer.addresses"
-            let message: String = "spec.loadBalancerIP \(requested) \(cause); choose another one"
-            return LoadBalancerPlacement(problem: ("AddressUnavailable", message))
+                IPv4Address(requested).flatMap { rival(of: service, for: $0) }
+                .map { "is in use by \($0)" } ?? "is not in loadBalancer.addresses"
+            let message: String =
+                "\(service.requestOrigin) \(requested) \(cause); choose another one"
+            return LoadBalancerPlacement(
+                addresses: addresses, problem: ("AddressUnavailable", message))
         }
+        if addresses.isEmpty, service.sharingKey != nil {
+            keep(users.keys.sorted().first { rival(of: service, for: $0) == nil }, for: service)
+        }
+        if let address = kept[service.key] { return LoadBalancerPlacement(addresses: [address]) }
         while let address = candidates.popFirst() {
             if owners[address] != nil { continue }
-            take(address, for: service)
+            keep(address, for: service)
             return LoadBalancerPlacement(addresses: [address])
         }
         let message: String =
@@ -54,13 +68,23 @@ struct PoolAllocator {
         return LoadBalancerPlacement(problem: ("PoolExhausted", message))
     }
 
+    /// Who keeps a Service from an address, in words.
+    private func rival(of service: ExposedService, for address: IPv4Address) -> String? {
+        guard let users = users[address] else { return owners[address] }
+        return users.lazy.compactMap { user in
+            service.obstacle(toSharingWith: user).map { "\(user.title), \($0)" }
+        }.first
+    }
+
     private mutating func keep(_ address: IPv4Address?, for service: ExposedService) {
-        guard let address, pool.contains(address), owners[address] == nil else { return }
-        take(address, for: service)
+        guard let address, pool.contains(address), rival(of: service, for: address) == nil
+        else { return }
+        reserve([address], for: service)
+        users[address, default: []].append(service)
         kept[service.key] = address
     }
 
-    private mutating func take(_ address: IPv4Address, for service: ExposedService) {
-        owners[address] = "Service \(service.namespace)/\(service.name)"
+    private mutating func reserve(_ addresses: [IPv4Address], for service: ExposedService) {
+        for address in addresses { owners[address] = service.title }
     }
 }
