@@ -103,6 +103,11 @@ extension AddOnCore {
             if let (served, stored) = pass.cluster.locate(object) {
                 if seen.insert(stored).inserted { return (object, served, stored) }
                 problem = "the file has this object twice; remove one"
+            } else if object.apiVersion.hasPrefix("helm.cattle.io/") {
+                problem =
+                    "podmesh lacks k3s' Helm controller; "
+                    + (object.name == Traefik.name ? "set addons.traefik to false, and " : "")
+                    + "use \"helm install\", or put the output of \"helm template\" in this file"
             } else {
                 problem =
                     "the cluster has no such kind in \(object.apiVersion); correct it, or add "

@@ -77,6 +77,14 @@ import Testing
         #expect(try cluster.events() == [])
     }
 
+    @Test mutating func `k3s' Helm objects get an Event that says what to use`() throws {
+        var chart = map("traefik")
+        chart["apiVersion"] = "helm.cattle.io/v1"
+        chart["kind"] = "HelmChartConfig"
+        try put(cluster.file("f.yaml", chart))
+        #expect(try cluster.events().joined().contains("addons.traefik to false, and use \"helm"))
+    }
+
     @Test mutating func `a file with an error deletes nothing, and Events say why`() throws {
         try put(cluster.file("f.yaml", map("x"), map("y")))
         try put(.rejected("/addons/f.yaml:3: bad"))
