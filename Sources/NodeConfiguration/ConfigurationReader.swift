@@ -54,6 +54,16 @@ final class ConfigurationReader {
         return scalar.string
     }
 
+    /// Whether a field is there without a value, as templates leave it.
+    func isBlank(_ name: String) -> Bool {
+        guard case .scalar(let scalar) = node(name) else { return false }
+        return scalar.string.isEmpty
+    }
+
+    func stringOrBlank(_ name: String) throws(ConfigurationError) -> String {
+        isBlank(name) ? "" : try string(name, or: "")
+    }
+
     /// An absolute path, without a trailing slash.
     func path(_ name: String, or fallback: String) throws(ConfigurationError) -> String {
         let text: String = try string(name, or: fallback)

@@ -33,8 +33,9 @@ package struct ContainerdConfiguration: Sendable {
     /// Contents by their paths below ``directory``.
     package var files: [String: String] {
         var files: [String: String] = ["config.toml": main]
-        for host in Set(registries.mirrors.keys).union(registries.access.keys) {
-            files["certs.d/\(host == "*" ? "_default" : host)/hosts.toml"] = hosts(of: host)
+        for host in registries.hosts {
+            let name: String = host == Registries.wildcard ? "_default" : host
+            files["certs.d/\(name)/hosts.toml"] = hosts(of: host)
         }
         return files
     }
@@ -71,12 +72,12 @@ package struct ContainerdConfiguration: Sendable {
                 """
         }
         for (host, access) in registries.access.sorted(by: { $0.key < $1.key })
-        where !access.username.isEmpty {
-            // containerd looks credentials up by the host that it connects to.
+        where access.hasCredentials {
             text += """
-                [\(cri).registry.configs.\(quoted(Self.server(of: host))).auth]
+                [\(cri).registry.configs.\(quoted(host)).auth]
                 username = \(quoted(access.username))
                 password = \(quoted(access.password))
+                identitytoken = \(quoted(access.identityToken))
 
                 """
         }
@@ -84,27 +85,28 @@ package struct ContainerdConfiguration: Sendable {
     }
 
     private func hosts(of registry: String) -> String {
-        var text: String = ""
-        if registry != "*" {
-            text =
-                "server = \(quoted("https://" + Self.server(of: registry)))\n" + tls(of: registry)
+        var text: String = tls(of: RegistryEndpoint.server(of: registry))
+        if registry != Registries.wildcard {
+            text += "server = \(quoted(registries.url(of: registry)))\n"
         }
-        for url in registries.mirrors[registry] ?? [] {
-            text += "[host.\(quoted(url))]\ncapabilities = [\"pull\", \"resolve\"]\n"
-            text += tls(of: Registries.host(ofURL: url) ?? "")
+        for mirror in registries.mirrors[registry] ?? [] {
+            text += """
+                [host.\(quoted(mirror.url))]
+                capabilities = ["pull", "resolve"]
+                override_path = true
+                \(tls(of: mirror.host))
+                """
         }
         // Version 1.6 rejects a file without this table.
         return registries.mirrors[registry]?.isEmpty == false ? text : text + "[host]\n"
     }
 
     private func tls(of host: String) -> String {
-        guard let access = registries.access[host] else { return "" }
-        return (access.caFile.isEmpty ? "" : "ca = \(quoted(access.caFile))\n")
-            + (access.skipsVerification ? "skip_verify = true\n" : "")
-    }
-
-    private static func server(of host: String) -> String {
-        host == "docker.io" ? "registry-1.docker.io" : host
+        guard let tls = registries.access[host]?.tls else { return "" }
+        let client: String = "[[\(quoted(tls.certificateFile)), \(quoted(tls.keyFile))]]"
+        return (tls.caFile.isEmpty ? "" : "ca = \(quoted(tls.caFile))\n")
+            + (tls.certificateFile.isEmpty ? "" : "client = \(client)\n")
+            + (tls.skipsVerification ? "skip_verify = true\n" : "")
     }
 
     /// A JSON string is a TOML string.

@@ -9,7 +9,7 @@ package enum OwnContainerd {
     /// Writes the configuration and replaces this process with containerd.
     package static func run(for node: MachineConfiguration) throws -> Never {
         let configuration: ContainerdConfiguration = ContainerdConfiguration(
-            node: node, registries: try Registries(contentsOf: Registries.path),
+            node: node, registries: usableRegistries(),
             pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
             runtimes: runtimes,
             hasBundledSandbox: access(SandboxImage.bundledArchive, F_OK) == 0)
@@ -25,6 +25,20 @@ package enum OwnContainerd {
         sigprocmask(SIG_SETMASK, &none, nil)
         execvp("containerd", words.map { strdup($0) } + [nil])
         throw ShellError.system("run containerd")
+    }
+
+    /// A mistake in the file must not cost the runtime, so the last valid one of this boot stays.
+    private static func usableRegistries() -> Registries {
+        let copy: String = "\(ContainerdConfiguration.directory)/registries.yaml"
+        do throws(ConfigurationError) {
+            let registries: Registries = try Registries(contentsOf: Registries.path)
+            try? writePrivately((try? SystemFile.text(of: Registries.path)) ?? "", to: copy)
+            return registries
+        } catch {
+            let warning: String = "\(error); ignoring this version of the file\n"
+            try? FileHandle.standardError.write(contentsOf: Data(warning.utf8))
+            return (try? Registries(contentsOf: copy)) ?? Registries()
+        }
     }
 
     /// crun comes first, because it starts a Pod with less CPU.

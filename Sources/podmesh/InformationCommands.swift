@@ -19,12 +19,14 @@ struct ValidateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "validate",
         abstract: "Validate this node's configuration without starting anything.",
-        discussion: "Also validates the audit policy, if any. Exits with 1 on an error.")
+        discussion: "Also validates the audit policy and registries.yaml. Exits with 1 on error.")
 
     @OptionGroup var machine: ConfigurationOption
 
     func run() throws {
-        try Auditor.check(machine.read().audit)
+        let node: MachineConfiguration = try machine.read()
+        try Auditor.check(node.audit)
+        if node.hasOwnContainerd { _ = try Registries(contentsOf: Registries.path) }
         print("\(machine.path) is valid")
     }
 }

@@ -111,6 +111,22 @@ import Testing
         return try Registries(contentsOf: file)
     }
 
+    @Test(arguments: [
+        ("b:5000, 'https://b:5000/'", ["https://b:5000/v2"]),
+        ("localhost:5000", ["http://localhost:5000/v2"]),
+        ("docker.io", ["https://registry-1.docker.io/v2"]),
+        ("b/v2/hub", ["https://b/v2/hub"]), ("b/hub", ["https://b/hub/v2", "https://b/hub"]),
+    ])
+    func `an endpoint is completed to its API root`(list: String, urls: [String]) throws {
+        #expect(
+            try registries("mirrors: {a: {endpoint: [\(list)]}}").mirrors["a"]?.map(\.url) == urls)
+    }
+
+    @Test func `credentials may be encoded, and unused fields blank`() throws {
+        let access = try registries("configs: {a: {auth: {auth: dTpwOnE=, username: ''}}}").access
+        #expect(access["a"]?.username == "u" && access["a"]?.password == "p:q")
+    }
+
     @Test func `a password stays text in containerd's configuration`() throws {
         let configuration = ContainerdConfiguration(
             node: try MachineConfiguration(yaml: "{name: a, address: 192.0.2.5}", file: ""),
@@ -124,7 +140,13 @@ import Testing
 
     @Test(arguments: [
         ("mirrors:\n  ../x: {}", ":2:9: mirrors.../x must be named by a host"),
-        ("mirrors:\n  a: {endpoint: [b]}", ":2:17: mirrors.a.endpoint must list URLs"),
+        ("mirrors:\n  a: {endpoint: ['ftp://b']}", ":2:17: mirrors.a.endpoint must list URLs"),
+        ("mirrors: {a: {endpoint: [b], rewrite: {^c/(.*): d/$1}}}", "use one rule for all images"),
+        ("mirrors: {a: {rewrite: {(.*): d/$1}}}", "mirrors.a.rewrite needs an endpoint"),
+        ("configs: {'a:b': {}}", "must be named by a host"),
+        ("configs: {'*': {auth: {username: u}}}", "give the credentials for each host"),
+        ("configs: {a: {auth: {auth: secret}}}", "must be USERNAME:PASSWORD in base64"),
+        ("configs: {a: {tls: {key_file: /k}}}", "needs cert_file"),
         ("config: {}", #":1:1: unknown field "config"; did you mean "configs"?"#),
     ])
     func `a mistake in the registries file has its line`(text: String, message: String) {
