@@ -23,6 +23,15 @@ api:
     # A virtual IP that moves to another node when its holder fails, so that clients need only one
     # address. Equal on all nodes and unused in their network segment; none by default.
     # virtualAddress: 192.0.2.10
+    # Further DNS names and addresses for this node's certificate.
+    tlsSANs: []
+
+node:
+    # Labels as KEY=VALUE, and taints as KEY=VALUE:EFFECT. Taints apply only when the node joins.
+    labels: []
+    taints: []
+    # The Node's ExternalIP; none by default.
+    # externalAddress: 203.0.113.11
 
 mesh:
     # UDP port of the gossip protocol.

@@ -43,6 +43,7 @@ package struct InstalledKubeconfig: Sendable {
     package mutating func follow(_ node: MachineConfiguration, otherNodes: [String]) {
         guard let host = Self.value("server", in: text).flatMap({ URL(string: $0)?.host() }),
             IPv4Address(host) != nil, host != "127.0.0.1", !otherNodes.contains(host),
+            !node.alternativeHosts.contains(host),
             !text.contains("tls-server-name"), !text.contains("insecure-skip-tls-verify")
         else { return }
         let address: String = host == node.address ? host : node.clientAddress

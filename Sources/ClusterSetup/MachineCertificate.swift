@@ -40,14 +40,16 @@ package struct MachineCertificate {
         certified = MachineRecord.Certified(
             serial: serial, authority: id, issuedAt: now,
             expiry: now + IdentityBook.certificateLifetime)
+        // A node that joins adds its own when it has started.
+        let others: [String] = name == configuration.name ? configuration.alternativeHosts : []
         certificatePEM = try authority.issueMachine(
             name, publicKeyPEM: subject.publicKeyPEM,
-            addresses: Self.addresses(of: subject.address, configuration),
+            addresses: Self.addresses(of: subject.address, configuration) + others,
             names: [
                 name.text, "localhost", "kubernetes", "kubernetes.default",
                 "kubernetes.default.svc",
                 "kubernetes.default.svc.\(configuration.dns.clusterDomain)",
-            ], serial: serial, at: now)
+            ] + others.filter { IPv4Address($0) == nil }, serial: serial, at: now)
         guard let meshAuthority = GossipAuthority(seed: secrets.meshSecretKey),
             subject.meshPublicKey.count == GossipCertificate.publicKeyBytes
         else {
@@ -73,6 +75,7 @@ extension IdentityDirectory.Contents {
     package func isCertified(for configuration: MachineConfiguration) -> Bool {
         ClusterAuthority.certificate(
             certificatePEM,
-            isGoodAt: MachineCertificate.addresses(of: configuration.address, configuration))
+            isGoodAt: MachineCertificate.addresses(of: configuration.address, configuration)
+                + configuration.alternativeHosts)
     }
 }

@@ -58,6 +58,7 @@ extension DaemonConfiguration {
             proxy: ServiceProxy.Configuration(clusterCIDR: pods, serviceCIDR: services),
             clusterDomain: machine.dns.clusterDomain)
         api.version.platform = "linux/\(MachineFacts.hostArchitecture)"
+        proxy.dnsAddress = machine.address
         bridge = machine.network.bridge
         hasMoved = !identity.isCertified(for: machine)
     }
@@ -65,6 +66,9 @@ extension DaemonConfiguration {
     private static func kubelet(_ machine: MachineConfiguration) -> KubeletConfiguration {
         var kubelet = KubeletConfiguration(
             nodeName: machine.name.text, addresses: [machine.address])
+        kubelet.nodeLabels = machine.node.labels
+        kubelet.nodeTaints = machine.node.taints
+        kubelet.externalAddress = machine.node.externalAddress
         kubelet.clusterDNS = [machine.address]
         kubelet.clusterDomain = machine.dns.clusterDomain
         kubelet.podRoot = machine.kubelet.podDirectory

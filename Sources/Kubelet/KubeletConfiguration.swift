@@ -11,6 +11,10 @@ package struct KubeletConfiguration: Sendable, Equatable {
     package static let port = 10_250
     /// Labels for the Node besides those that every kubelet sets.
     package var nodeLabels: [String: String] = [:]
+    /// Those with which the Node is created.
+    package var nodeTaints: [Taint] = []
+    /// The Node's `ExternalIP`.
+    package var externalAddress: String?
     /// The servers for Pods with dnsPolicy ClusterFirst.
     package var clusterDNS: [String] = []
     /// Such as `cluster.local`.

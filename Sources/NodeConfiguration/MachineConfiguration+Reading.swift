@@ -65,6 +65,7 @@ extension MachineConfiguration {
                 "virtualAddress",
                 IPv4Address(api.virtualAddress) != nil && api.virtualAddress != address,
                 "must be an IPv4 address that no node uses")
+            try readTLSSANs(section)
         }
         try reader.section("mesh") { section throws(ConfigurationError) in
             mesh.port = try section.integer("port", or: mesh.port, in: ports)
@@ -75,6 +76,7 @@ extension MachineConfiguration {
             mesh.suspicionMilliseconds = try section.integer(
                 "suspicionMilliseconds", or: mesh.suspicionMilliseconds, in: 100...600_000)
         }
+        try readNode(reader)
         try readRaft(reader)
         try readDNS(reader)
         try reader.section("containerRuntime") { section throws(ConfigurationError) in

@@ -12,6 +12,7 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var address: String
     /// Where the log, snapshots, keys and the administration socket live.
     package var dataDirectory = "/var/lib/podmesh"
+    package var node: Registration = Registration()
     package var api = API()
     package var mesh = Mesh()
     package var raft = Raft()
@@ -37,6 +38,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         /// An address that moves when its holder fails, so that one address serves clients whatever
         /// machine dies; empty for none. Equal on all machines, free in their network segment.
         package var virtualAddress = ""
+        /// Further DNS names and addresses for this node's certificate.
+        package var tlsSANs: [String] = []
     }
 
     /// The address that clients outside of the cluster are given.

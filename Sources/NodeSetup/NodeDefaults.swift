@@ -8,6 +8,10 @@ package struct NodeDefaults: Sendable {
     package var name: String?
     package var address: String?
     package var isPatient: Bool = false
+    package var tlsSANs: [String] = []
+    package var labels: [String] = []
+    package var taints: [String] = []
+    package var externalAddress: String?
 
     package init(name: String? = nil, address: String? = nil, isPatient: Bool = false) {
         self.name = name
@@ -15,7 +19,21 @@ package struct NodeDefaults: Sendable {
         self.isPatient = isPatient
     }
 
-    var isEmpty: Bool { name == nil && address == nil && !isPatient }
+    var isEmpty: Bool { name == nil && address == nil && !isPatient && optionalSections.isEmpty }
+
+    private var optionalSections: String {
+        // As in k3s, a flag may list several values.
+        func field(_ name: String, _ values: [String]) -> String {
+            let list: [JSON] = values.flatMap { $0.split(separator: ",") }.map { .string("\($0)") }
+            return list.isEmpty ? "" : "    \(name): \(JSON.array(list).text)\n"
+        }
+        let external: String? = externalAddress.map {
+            "    externalAddress: \(JSON.string($0).text)\n"
+        }
+        let api: String = field("tlsSANs", tlsSANs)
+        let node: String = field("labels", labels) + field("taints", taints) + (external ?? "")
+        return (api.isEmpty ? "" : "api:\n\(api)") + (node.isEmpty ? "" : "node:\n\(node)")
+    }
 
     /// For this machine.
     func text() throws(ShellError) -> String {
@@ -52,7 +70,7 @@ package struct NodeDefaults: Sendable {
             network:
                 mtu: \(mtu)
                 cniConfigurationDirectory: /etc/podmesh/cni
-
+            \(optionalSections)
             """
     }
 }

@@ -122,13 +122,15 @@ package struct ClusterAuthority: Sendable {
         }
     }
 
-    /// Whether clients may reach a machine with that certificate at all of these addresses.
-    package static func certificate(_ text: String, isGoodAt addresses: [String]) -> Bool {
+    /// Whether clients may reach a machine with that certificate at all of these addresses
+    /// and DNS names.
+    package static func certificate(_ text: String, isGoodAt hosts: [String]) -> Bool {
         guard let certificate = try? Certificate(pemEncoded: text),
             let names = try? certificate.extensions.subjectAlternativeNames
         else { return false }
-        return addresses.compactMap { IPv4Address($0)?.octets }.allSatisfy {
-            names.contains(.ipAddress(ASN1OctetString(contentBytes: $0[...])))
+        return hosts.filter { !$0.isEmpty }.allSatisfy { host in
+            guard let address = IPv4Address(host) else { return names.contains(.dnsName(host)) }
+            return names.contains(.ipAddress(ASN1OctetString(contentBytes: address.octets[...])))
         }
     }
 
@@ -145,7 +147,7 @@ package struct ClusterAuthority: Sendable {
             let certificate = try issue(
                 subject, publicKey: Certificate.PublicKey(key.publicKey),
                 usages: [.clientAuth], alternatives: [], serial: .init(), at: now)
-            return Issued(certificatePEM: certificate, privateKeyPEM: key.pemRepresentation)
+            return Issued(certificatePEM: certificate, privateKeyPEM: try key.sec1PEM())
         }
     }
 

@@ -34,11 +34,26 @@ struct UpCommand: AsyncParsableCommand {
     @Option(help: "A node to join through, as ADDRESS[:PORT], if the token names none.")
     var server: String?
 
-    @Option(help: "The node's name. (default: the host name)")
+    @Option(
+        name: [.long, .customLong("node-name")], help: "The node's name. (default: the host name)")
     var name: String?
 
-    @Option(help: "The node's IPv4 address. (default: that of the default route)")
+    @Option(
+        name: [.long, .customLong("node-ip")],
+        help: "The node's IPv4 address. (default: that of the default route)")
     var address: String?
+
+    @Option(help: "A further DNS name or IPv4 address for the API certificate. Repeatable.")
+    var tlsSan: [String] = []
+
+    @Option(help: "A label for the Node, as KEY=VALUE. Repeatable.")
+    var nodeLabel: [String] = []
+
+    @Option(help: "A taint for the Node, as KEY=VALUE:EFFECT. Repeatable.")
+    var nodeTaint: [String] = []
+
+    @Option(help: "The Node's ExternalIP, which is also added to the API certificate.")
+    var nodeExternalIp: String?
 
     @Flag(help: "Use patient failure detection, for slow boards and Wi-Fi. Set it on all nodes.")
     var patient: Bool = false
@@ -55,7 +70,9 @@ struct UpCommand: AsyncParsableCommand {
             )
         }
         try requireRoot()
-        let defaults: NodeDefaults = NodeDefaults(name: name, address: address, isPatient: patient)
+        var defaults: NodeDefaults = NodeDefaults(name: name, address: address, isPatient: patient)
+        (defaults.tlsSANs, defaults.externalAddress) = (tlsSan, nodeExternalIp)
+        (defaults.labels, defaults.taints) = (nodeLabel, nodeTaint)
         let command: String = try await NodeUp(defaults: defaults, token: token) {
             remark("\($0)\n")
         }

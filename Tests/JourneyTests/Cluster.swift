@@ -42,6 +42,9 @@ struct Cluster: Sendable {
     /// The same with a fourth node, to change who stores.
     static let maintained = Cluster(
         of: 4, in: "maintained", networks: ["172.30.107"], option: "--installed")
+    /// Two installed nodes, for what users bring from k3s.
+    static let migrated = Cluster(
+        of: 2, in: "migrated", networks: ["172.30.108"], option: "--installed")
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.

@@ -241,7 +241,7 @@ extension Evaluation {
         let labels = Node(document).metadata.labels
         let before = Node(old ?? [:]).metadata.labels
         let changed = Set(labels.keys).union(before.keys).filter { labels[$0] != before[$0] }
-        let forbidden = changed.filter { !Self.mayLabelItself($0) }.sorted()
+        let forbidden = changed.filter { !Node.mayLabelItself($0) }.sorted()
         if let old {
             if document["spec"]?["taints"] != old["spec"]?["taints"] {
                 throw refused(target, "node \(quoted) is not allowed to modify taints")
@@ -260,27 +260,5 @@ extension Evaluation {
                 "node \(quoted) is not allowed to set the following labels: "
                     + forbidden.joined(separator: ", "))
         }
-    }
-
-    /// Labels of Kubernetes' own that a kubelet sets (`k8s.io/kubelet/pkg/apis`).
-    private static let ownLabels: Set<String> = [
-        "kubernetes.io/hostname", "kubernetes.io/instance-type", "kubernetes.io/os",
-        "kubernetes.io/arch", "beta.kubernetes.io/instance-type", "beta.kubernetes.io/os",
-        "beta.kubernetes.io/arch", "node.kubernetes.io/instance-type",
-        "topology.kubernetes.io/region", "topology.kubernetes.io/zone",
-        "failure-domain.beta.kubernetes.io/region", "failure-domain.beta.kubernetes.io/zone",
-    ]
-
-    /// Labels with other prefixes are free, but those that steer Pods to trusted machines are not.
-    private static func mayLabelItself(_ label: String) -> Bool {
-        guard let slash = label.firstIndex(of: "/") else { return true }
-        let prefix = label[..<slash]
-        func isBelow(_ domain: String) -> Bool {
-            prefix == domain || prefix.hasSuffix("." + domain)
-        }
-        if isBelow("node-restriction.kubernetes.io") { return false }
-        guard isBelow("kubernetes.io") || isBelow("k8s.io") else { return true }
-        return ownLabels.contains(label) || isBelow("kubelet.kubernetes.io")
-            || isBelow("node.kubernetes.io")
     }
 }

@@ -41,11 +41,14 @@ package enum NodeAddressController: Controller {
             }
             // Kubelets may keep Secrets for so many seconds; podmesh's hear of each change.
             let annotations: JSON = ["node.alpha.kubernetes.io/ttl": "0"]
+            // Here, because a kubelet may not give itself a role, and this happens once a Node.
+            let role: String = record.labels[Node.controlPlaneLabel] ?? "true"
+            let labels: JSON = .object([Node.controlPlaneLabel: .string(role)])
             result.propose(
                 .patch(
                     record.key,
                     [
-                        "metadata": ["annotations": annotations],
+                        "metadata": ["annotations": annotations, "labels": labels],
                         "spec": ["podCIDR": .string(network), "podCIDRs": [.string(network)]],
                     ]),
                 why: "its Pods need addresses",

@@ -184,6 +184,7 @@ struct NodeReporter: Sendable {
             let attach: (String, JSON) = (
                 "volumes.kubernetes.io/controller-managed-attach-detach", "true"
             )
+            let taints: [JSON] = configuration.nodeTaints.map(\.json)
             return .create(
                 .nodes,
                 [
@@ -192,7 +193,8 @@ struct NodeReporter: Sendable {
                         "name": .string(configuration.nodeName), "labels": labels(machine),
                         "annotations": .object(JSONObject([attach] + annotationChanges(from: [:]))),
                     ],
-                    "spec": [:], "status": Self.stamped(desired, wall),
+                    "spec": taints.isEmpty ? [:] : ["taints": .array(taints)],
+                    "status": Self.stamped(desired, wall),
                 ])
         }
         let wanted = labels(machine)
@@ -238,8 +240,11 @@ struct NodeReporter: Sendable {
     private mutating func status(
         _ machine: MachineFacts, _ node: Node?, _ wall: WallTime
     ) -> JSON {
-        let addresses: [JSON] = configuration.addresses.map {
+        var addresses: [JSON] = configuration.addresses.map {
             ["type": "InternalIP", "address": .string($0)]
+        }
+        if let external = configuration.externalAddress {
+            addresses.append(["type": "ExternalIP", "address": .string(external)])
         }
         var info: JSON = [
             "architecture": .string(machine.architecture),

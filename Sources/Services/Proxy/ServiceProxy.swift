@@ -10,6 +10,8 @@ package struct ServiceProxy: Sendable, Equatable {
         package var clusterCIDR: IPv4Network
         /// The range of Service addresses; what goes to an unused one is refused at once.
         package var serviceCIDR: IPv4Network
+        /// Where this node's own DNS responder listens.
+        package var dnsAddress: String?
 
         package init(clusterCIDR: IPv4Network, serviceCIDR: IPv4Network) {
             self.clusterCIDR = clusterCIDR
@@ -155,7 +157,14 @@ package struct ServiceProxy: Sendable, Equatable {
             IPv4Address(address) != nil
         else { return [] }
         let choice = EndpointChoice(machine: machine, zones: zones, silentNodes: silentNodes)
-        let endpoints = endpoints(key, service)
+        var endpoints = endpoints(key, service)
+        // A NetworkPolicy that allows DNS selects Pods, so it would drop queries to other nodes.
+        if key == .service("kube-system", "kube-dns"), endpoints.allSatisfy(\.isManual),
+            var own = endpoints.first, let address = configuration.dnsAddress
+        {
+            (own.address, own.node) = (address, machine)
+            endpoints = [own]
+        }
         return service.ports.map {
             ProxiedPort($0, of: service, clusterIP: address, endpoints: endpoints, choice: choice)
         }

@@ -1,0 +1,131 @@
+import Foundation
+import Testing
+
+extension JourneyTests {
+    /// The flags, files and manifests that users bring from k3s.
+    @Suite(.serialized, .running(.migrated)) struct K3sHabits {
+        let cluster = Cluster.migrated
+        private var network: String { cluster.networks[0] }
+
+        init() async throws {
+            try await cluster.settle()
+            try await cluster.shell("machine-2", "ip address replace \(network).60/32 dev lo")
+        }
+
+        private func startPod(_ name: String, image: String = "busybox", _ place: String)
+            async throws
+        {
+            try await cluster.apply(
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: \(name), labels: {app: \(name)}}
+                spec: {\(place), containers: [{name: a, image: "\(image)", command: [sleep, 1h]}]}
+                """)
+            try await cluster.onHost(
+                "kubectl wait --for condition=Ready pod/\(name) --timeout 120s || ! kubectl events")
+        }
+
+        @Test func `a node joins with names, labels, taints and an external address`() async throws
+        {
+            let join = try await cluster.shell("machine-1", "podmesh up").trimmed
+            try await cluster.administer(
+                "machine-2",
+                """
+                podmesh reset --yes
+                rm /etc/podmesh/config.yaml
+                \(join) --node-ip \(network).12 --node-external-ip \(network).60 \
+                    --tls-san API.test,*.lab.test --node-label disk=ssd --node-taint gpu:NoSchedule
+                """)
+            for name in ["\(network).60", "api.test", "any.lab.test"] {
+                try await cluster.waitUntil(
+                    "kubectl --server https://\(network).60:6443 --tls-server-name \(name) "
+                        + "get nodes --selector disk=ssd --output wide | grep '\(network).60 '")
+            }
+            try await cluster.onHost("kubectl taint node machine-2 gpu:NoSchedule-")
+            try await startPod(
+                "on-server", #"nodeSelector: {node-role.kubernetes.io/control-plane: "true"}"#)
+        }
+
+        @Test func `the kubeconfig has an EC key, and uploads by exec arrive`() async throws {
+            try await cluster.onHost(
+                """
+                key=$(sed -n 's/ *client-key-data: //p' "$KUBECONFIG" | base64 --decode)
+                test "$(echo "$key" | openssl ec)" = "$key"
+                """)
+            try await cluster.passChecks(of: "uploads")
+        }
+
+        @Test func `the usual policy for DNS lets every query reach kube-dns`() async throws {
+            try await cluster.apply(
+                """
+                apiVersion: networking.k8s.io/v1
+                kind: NetworkPolicy
+                metadata: {name: dns-only}
+                spec:
+                  podSelector: {matchLabels: {app: resolver}}
+                  policyTypes: [Egress]
+                  egress:
+                    - to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}]
+                      ports: [{port: 53, protocol: UDP}, {port: 53}]
+                """)
+            try await startPod("resolver", "nodeName: machine-1")
+            let query = "nslookup -type=a kubernetes.default.svc.cluster.local 10.96.0.10"
+            try await cluster.onHost(
+                "kubectl exec resolver -- sh -ec 'for _ in $(seq 18); do \(query); done'")
+        }
+
+        /// The cluster's registry once more, on machine-2 and only for clients with a certificate.
+        private func startSecureRegistry() async throws {
+            try await cluster.administer(
+                "machine-2",
+                """
+                openssl req -x509 -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt \
+                    -subj /CN=registry -addext subjectAltName=IP:\(network).60
+                cat >registry.yaml <<END
+                version: 0.1
+                storage: {filesystem: {rootdirectory: /run/podmesh/state/registry/images}}
+                http: {addr: ":5443", tls: {certificate: tls.crt, key: tls.key,
+                  clientcas: [tls.crt]}}
+                END
+                OTEL_TRACES_EXPORTER=none setsid --fork \
+                    '\(cluster.root)/.build/newer-runtime/usr/bin/docker-registry' \
+                    serve registry.yaml </dev/null >registry.log 2>&1
+                """)
+        }
+
+        private func restartRuntime(withRegistries text: String) async throws {
+            try await cluster.administer(
+                "machine-2",
+                """
+                echo '\(text)' >/etc/podmesh/registries.yaml
+                while pkill --full '^containerd --config /run/podmesh'; do sleep 0.2; done
+                setsid --fork podmesh containerd </dev/null >>/var/log/podmesh-containerd.log 2>&1
+                """)
+        }
+
+        @Test func `every form of a mirror serves images, also after a bad edit`() async throws {
+            try await startSecureRegistry()
+            let client = "cert_file: /var/lib/tls.crt, key_file: /var/lib/tls.key"
+            try await restartRuntime(
+                withRegistries: """
+                    mirrors:
+                      docker.io: {endpoint: ["http://\(network).1:5000"]}
+                      path.test: {endpoint: ["http://\(network).1:5000/v2/library"]}
+                      secure.test: {endpoint: ["\(network).60:5443"], rewrite: {(.*): library/$1}}
+                    configs:
+                      docker.io: {auth: {auth: dTpw}}
+                      registry-1.docker.io: {auth: {identity_token: t}}
+                      "\(network).60:5443": {tls: {ca_file: /var/lib/tls.crt, \(client)}}
+                      "*": {tls: {insecure_skip_verify: true, \(client)}}
+                    """)
+            let place = "nodeName: machine-2"
+            try await startPod("secure", image: "secure.test/busybox", place)
+            try await startPod("wildcard", image: "\(network).12:5443/library/busybox", place)
+            try await restartRuntime(withRegistries: "mirror: {}")
+            try await cluster.administer(
+                "machine-2", "podmesh validate", failingWith: "registries.yaml:1:1: unknown field")
+            try await startPod("path", image: "path.test/busybox", place)
+        }
+    }
+}
