@@ -18,8 +18,9 @@ class Kubectl:
     def __call__(self, *arguments, code=0, stdin="", out=None, err=None, timeout=90, env=None):
         """Runs it; both outputs must match what is given as a pattern. Returns what it printed."""
         line = [*self.line, *arguments]
+        # With a terminal, `kubectl edit` would get this background process group stopped.
         done = subprocess.run(line, input=stdin, capture_output=True, text=True, timeout=timeout,
-                              env={**os.environ, **(env or {})})
+                              env={**os.environ, **(env or {})}, start_new_session=True)
         seen = f"{' '.join(line)}: {done.returncode}\n{done.stdout}{done.stderr}"
         expect(done.returncode == code, seen)
         for pattern, text in [(out, done.stdout), (err, done.stderr)]:
