@@ -6,7 +6,6 @@ import os
 import urllib.parse
 
 import websocket
-
 from checks import check, equal, eventually, run
 from kubectl import Kubectl
 from manifests import sleeper
