@@ -15,7 +15,7 @@ power_on_vm() {
     vm=$work/vm-$1
     qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2G -display none -daemonize -pidfile "$vm/pid" \
         -serial "file:$vm/console.log" -kernel "$vm/vmlinuz" -initrd "$vm/initrd.img" \
-        -drive "file=$vm/disk,format=raw,if=virtio,cache=unsafe" -device virtio-rng-pci \
+        -drive "file=$vm/disk,format=raw,if=virtio" -device virtio-rng-pci \
         -nic "tap,ifname=tap$1,script=no,downscript=no,model=virtio,mac=02:00:00:00:00:0$1" \
         -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off net.ifnames=0 \
             systemd.wants=systemd-network-generator.service systemd.wants=systemd-networkd.service \
