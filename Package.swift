@@ -50,6 +50,7 @@ let products: [String: [String]] = [
     "grpc-swift-nio-transport": ["GRPCNIOTransportHTTP2Posix"],
     "grpc-swift-protobuf": ["GRPCProtobuf"],
     "Yams": ["Yams"],
+    "TOMLKit": ["TOMLKit"],
     "swift-argument-parser": ["ArgumentParser"],
 ]
 
@@ -132,7 +133,7 @@ var targets: [Target] = [
             "PeerTransport", "YAML",
         ]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
-    library("NodeSetup", uses: ["ClusterAdmin"], with: [unoptimized]),
+    library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
     library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),
 
     library("Bench", uses: ["ClusterAdmin", "Simulator"]),
@@ -215,6 +216,7 @@ let package = Package(
         .package(url: "https://github.com/grpc/grpc-swift-nio-transport.git", from: "2.9.2"),
         .package(url: "https://github.com/grpc/grpc-swift-protobuf.git", from: "2.4.1"),
         .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.2"),
+        .package(url: "https://github.com/LebJe/TOMLKit.git", from: "0.6.0"),
     ],
     targets: targets,
     swiftLanguageModes: [.v6])

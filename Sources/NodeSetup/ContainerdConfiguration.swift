@@ -52,6 +52,7 @@ package struct ContainerdConfiguration: Sendable {
             address = "\(MachineConfiguration.ownContainerdSocket)"
             [\(cri)]
             restrict_oom_score_adj = true
+            enable_cdi = true
             \(hasBundledSandbox ? "sandbox_image = " + quoted(SandboxImage.bundledName) : "")
             [\(cri).cni]
             bin_dir = \(quoted(pluginDirectory))

@@ -9,14 +9,19 @@ package enum OwnContainerd {
     /// Writes the configuration and replaces this process with containerd.
     package static func run(for node: MachineConfiguration) throws -> Never {
         let configuration: ContainerdConfiguration = ContainerdConfiguration(
-            node: node, registries: usableRegistries(),
+            node: node,
+            registries: lastValid(Registries.path, Registries.init(contentsOf:)) ?? Registries(),
             pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
-            runtimes: runtimes,
+            runtimes: runtimes + nvidiaRuntimes,
             hasBundledSandbox: access(SandboxImage.bundledArchive, F_OK) == 0)
         // Before containerd would create it with a wider mode.
         try Folder.make(node.dataDirectory)
         try FileTree.remove("\(ContainerdConfiguration.directory)/certs.d")
-        for (name, text) in configuration.files {
+        var files: [String: String] = configuration.files
+        if let overrides = lastValid(ContainerdOverrides.path, ContainerdOverrides.init) {
+            files["config.toml"] = try files["config.toml"].map(overrides.applied)
+        }
+        for (name, text) in files {
             try writePrivately(text, to: "\(ContainerdConfiguration.directory)/\(name)")
         }
         let words: [String] = ["containerd", "--config", ContainerdConfiguration.path]
@@ -27,17 +32,33 @@ package enum OwnContainerd {
         throw ShellError.system("run containerd")
     }
 
-    /// A mistake in the file must not cost the runtime, so the last valid one of this boot stays.
-    private static func usableRegistries() -> Registries {
-        let copy: String = "\(ContainerdConfiguration.directory)/registries.yaml"
-        do throws(ConfigurationError) {
-            let registries: Registries = try Registries(contentsOf: Registries.path)
-            try? writePrivately((try? SystemFile.text(of: Registries.path)) ?? "", to: copy)
-            return registries
+    /// A mistake in a file must not cost the runtime, so the last valid one of this boot stays.
+    private static func lastValid<Value>(_ path: String, _ read: (String) throws -> Value) -> Value?
+    {
+        let copy: String = "\(ContainerdConfiguration.directory)/valid\(path)"
+        do {
+            let value: Value = try read(path)
+            if let text = try? SystemFile.text(of: path) {
+                try writePrivately(text, to: copy)
+            } else {
+                try FileTree.remove(copy)
+            }
+            return value
         } catch {
             let warning: String = "\(error); ignoring this version of the file\n"
             try? FileHandle.standardError.write(contentsOf: Data(warning.utf8))
-            return (try? Registries(contentsOf: copy)) ?? Registries()
+            return try? read(copy)
+        }
+    }
+
+    /// From NVIDIA's packages or its GPU Operator, with the handlers that k3s gives them.
+    static var nvidiaRuntimes: [(handler: String, program: String)] {
+        [("nvidia", ""), ("nvidia-cdi", ".cdi")].compactMap { handler, suffix in
+            let name: String = "nvidia-container-runtime\(suffix)"
+            let ofOperator: String = "/usr/local/nvidia/toolkit/\(name)"
+            let program: String? =
+                access(ofOperator, X_OK) == 0 ? ofOperator : Programs.path(of: name)
+            return program.map { (handler, $0) }
         }
     }
 

@@ -3,6 +3,7 @@ import ClusterAdmin
 import DaemonProcess
 import HostSystem
 import NodeConfiguration
+import NodeSetup
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -26,7 +27,10 @@ struct ValidateCommand: ParsableCommand {
     func run() throws {
         let node: MachineConfiguration = try machine.read()
         try Auditor.check(node.audit)
-        if node.hasOwnContainerd { _ = try Registries(contentsOf: Registries.path) }
+        if node.hasOwnContainerd {
+            _ = try Registries(contentsOf: Registries.path)
+            _ = try ContainerdOverrides(contentsOf: ContainerdOverrides.path)
+        }
         print("\(machine.path) is valid")
     }
 }

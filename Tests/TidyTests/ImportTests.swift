@@ -22,6 +22,7 @@ import Testing
         "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOWebSocket", "NIOTLS", "NIOSSL",
         "NIOConcurrencyHelpers", "X509", "SwiftASN1", "Crypto", "Logging", "SwiftProtobuf",
         "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "Yams", "CZlib", "CMalloc",
+        "TOMLKit",
         "CDashboardPage",
     ]
 

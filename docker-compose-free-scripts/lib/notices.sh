@@ -15,6 +15,10 @@ package_notices() {
     files=$(cd "$1" && find . -type f \( -name 'LICENSE*' -o -name 'NOTICE*' \) \
         ! -path './Tests/*' -printf '%P\n' | sort)
     for file in ${files:-LICENSE}; do notice "${1##*/}: $file" "$1/$file"; done
+    if [ -e "$1/Sources/CTOML" ]; then
+        heading "${1##*/}: toml++"
+        sed -n '/^.. MIT License/,/^..---/p' "$1/Sources/CTOML/Sources/toml.hpp"
+    fi
     # BoringSSL has its notices in the source files.
     for copy in "$1"/Sources/*BoringSSL; do
         [ -d "$copy" ] || continue
