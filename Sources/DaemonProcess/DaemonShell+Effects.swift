@@ -135,7 +135,11 @@ extension DaemonShell {
 
     private func run(_ ticket: Ticket, _ request: RuntimeRequest) {
         jobs.add { [self] in
+            let start: Instant = .now
             let result = await runtime.perform(request)
+            runtimeMeter.withLockedValue {
+                $0.note(request, try? result.get(), from: start, to: .now)
+            }
             switch (request, result) {
             case (.listState, .success): listLog.report([])
             case (.listState, .failure(let error)):

@@ -27,7 +27,8 @@ extension DaemonShell {
         switch page {
         case .daemon: metricsText + serverText
         // Without the server's, so that nobody counts requests twice who reads both pages.
-        case .kubelet: metricsText + KubeletMetrics(core).kubelet
+        case .kubelet:
+            metricsText + KubeletMetrics(core).kubelet + runtimeMeter.withLockedValue { $0.text }
         case .resources: KubeletMetrics(core).resources
         case .containers: KubeletMetrics(core).containers
         case .probes: KubeletMetrics(core).probes

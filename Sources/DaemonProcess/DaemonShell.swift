@@ -73,6 +73,7 @@ actor DaemonShell {
     var identityAnswers: [Ticket: @Sendable (isolated DaemonShell, StatusError?) -> Void] = [:]
     var isRemoved = false
     var metrics = ShellMetrics()
+    let runtimeMeter: NIOLockedValueBox<RuntimeMeter> = NIOLockedValueBox(RuntimeMeter())
     var gossipHistory: GossipHistory = GossipHistory()
     var gossipWatchCount: Int = 0
     var forecastCount: Int = 0

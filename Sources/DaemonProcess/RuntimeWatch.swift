@@ -6,9 +6,10 @@ import Kubelet
 import Logging
 import NIOConcurrencyHelpers
 import NodeConfiguration
+import Objects
 
 /// Tells the kubelet what the machine is, whether it can run Pods, which containers exit, and which
-/// CSI drivers it has.
+/// CSI drivers and device plugins it has.
 struct RuntimeWatch: Sendable {
     let configuration: MachineConfiguration
     let shell: DaemonShell
@@ -29,6 +30,8 @@ struct RuntimeWatch: Sendable {
     }
 
     func watchReadiness() async {
+        shell.deliver(.kubelet(.nodeAnnotation(Node.versionAnnotation, Version.text)))
+        async let _: Void = watchDevicePlugins()
         // Before any Pod is admitted: it may need the directories, or have volumes mounted.
         await recoverCSIVolumes()
         async let _: Void = watchPlugins()
@@ -93,6 +96,14 @@ struct RuntimeWatch: Sendable {
         } catch {
             shell.logger.error(
                 "CSI drivers will not start; make \(CSIMountPoint.root) writable: \(error)")
+        }
+    }
+
+    private func watchDevicePlugins() async {
+        do {
+            try await DevicePluginServer { shell.deliver(.kubelet($0)) }.run()
+        } catch {
+            if !Task.isCancelled { shell.logger.error("device plugins cannot register: \(error)") }
         }
     }
 

@@ -149,11 +149,14 @@ extension KubeletCore {
         turn.isDraining = shutdown?.mayDrain(pod, at: now) ?? false
         if pod.stage == .active, pod.pod.hasOwnUsers { userRanges.claim(for: uid, configuration) }
         turn.users = userRanges[uid]
+        turn.devices = devices
         turn.imageAccess = imageAccess
         turn.usage = usage.newest?.pods[uid] ?? [:]
         turn.csi = csi.supplies[uid] ?? CSISupply()
         let (stage, needs) = (pod.stage, pod.needs)
         body(&pod, &turn)
+        devices = turn.devices
+        if pod.stage == .finished || pod.stage == .removed { devices.release(uid) }
         if !pod.needs.csiVolumes.isEmpty || csi.concerns(uid) {
             csi.note(pod.csiDemand(turn), of: uid)
         }

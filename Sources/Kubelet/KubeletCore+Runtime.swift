@@ -111,6 +111,7 @@ extension KubeletCore {
         if isFirst {
             statics.isStale = true
             userRanges.adopt(state.sandboxes)
+            devices.adopt(state.sandboxes)
             admitWaiting(now, &out)
         } else if state != relist.agreed {
             relist.agreed = nil

@@ -40,6 +40,7 @@ package struct KubeletCore: Sendable {
     /// By the UID of a critical Pod, those that end so that it can start.
     var makingRoom: [String: [String]] = [:]
     var userRanges = UserRanges()
+    var devices: DeviceManager = DeviceManager()
 
     var operations: [Ticket: PendingOperation] = [:]
     var queue = OperationQueue()
@@ -152,6 +153,7 @@ package struct KubeletCore: Sendable {
         case .pluginSockets(let sockets):
             csi.onSockets(sockets)
             areNeedsStale = true
+        case .devicePlugin(let resource, let plugin): onDevicePlugin(resource, plugin, now, &out)
         case .finished(let ticket, let result): onFinished(ticket, result, now, &out)
         case .written(let ticket, let result): onWritten(ticket, result, now, &out)
         case .token(let ticket, let result): onToken(ticket, result, now, &out)
@@ -197,6 +199,21 @@ package struct KubeletCore: Sendable {
         configuration.resolver = facts.resolver ?? configuration.resolver
         configuration.hostsFile = facts.hostsFile ?? configuration.hostsFile
         areResizesStale = true
+    }
+
+    private mutating func onDevicePlugin(
+        _ resource: String, _ plugin: DevicePlugin?, _ now: Instant,
+        _ out: inout Outbox<KubeletEffect>
+    ) {
+        guard devices.plugins[resource] != plugin else { return }
+        devices.plugins[resource] = plugin
+        node.devicePlugins = devices.plugins
+        for uid in order where pods[uid].map({ NodeFit.request(resource, $0.pod) > 0 }) == true {
+            withPod(uid, now, &out) { pod, turn in
+                pod.sandbox.retry.hasten()
+                pod.onSourcesChanged(&turn)
+            }
+        }
     }
 
     /// Returns whether the clock was stepped. Tokens may then have expired or not be valid yet.

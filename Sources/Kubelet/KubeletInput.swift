@@ -60,6 +60,8 @@ package enum KubeletInput: Sendable {
     /// The sockets in `plugins_registry` by path, each with a text that changes when it is
     /// replaced; at first and at each change.
     case pluginSockets([String: String])
+    /// A device plugin has listed its devices; nil when it is gone.
+    case devicePlugin(resource: String, DevicePlugin?)
 
     /// The answer to a runtime request, or to ``KubeletEffect/configureNetwork(_:podCIDR:)``.
     case finished(Ticket, Result<RuntimeResponse, RuntimeError>)

@@ -22,6 +22,7 @@ extension KubeletMetrics {
                 statistics.map { sample(reading, "\($0.time.seconds)") }
             })
         addMemory(of: readings, to: &text)
+        addDisks(of: readings, to: &text)
         addNetworks(to: &text)
         text.add(
             .gauge, "container_start_time_seconds",
@@ -102,6 +103,20 @@ extension KubeletMetrics {
             let containers = reading.pod.containers + reading.pod.initContainers
             let container = containers.first { $0.name == reading.name }
             return container?.limits["memory"]?.value ?? 0
+        }
+    }
+
+    private func addDisks(of readings: [Reading], to text: inout MetricsText) {
+        for (name, counter, help) in [
+            ("reads", "rios", "Completed reads."), ("reads_bytes", "rbytes", "Bytes read."),
+            ("writes", "wios", "Completed writes."), ("writes_bytes", "wbytes", "Bytes written."),
+        ] {
+            let samples: [Sample] = readings.flatMap { reading in
+                reading.use.diskIO.sorted { $0.key < $1.key }.map {
+                    sample(reading, "\($0.value[counter] ?? 0)", more: [("device", $0.key)])
+                }
+            }
+            text.add(.counter, "container_fs_\(name)_total", help, samples)
         }
     }
 

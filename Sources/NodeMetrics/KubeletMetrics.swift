@@ -163,6 +163,12 @@ package struct KubeletMetrics {
                     ], "\(count)"
                 )
             })
+        let active: [Pod] = pods.filter { !$0.isFinished }
+        text.add(
+            .gauge, "volume_manager_total_volumes", "Volumes of running, and of all active Pods.",
+            [("actual", active.filter { $0.phase == "Running" }), ("desired", active)].map {
+                ([("state", "\($0)_state_of_world")], "\($1.flatMap(\.volumes).count)")
+            })
         return text.text + volumes
     }
 

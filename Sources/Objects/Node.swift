@@ -16,6 +16,14 @@ package struct Node: KubernetesObject {
         (json["status"]?["allocatable"]).stringMap.compactMapValues(Quantity.init)
     }
     package var isReady: Bool { condition("Ready")?.isTrue ?? false }
+    /// The reason of the condition Ready while the leader does not hear from the node.
+    package static let unreachableReason: String = "NodeStatusUnknown"
+    /// The status of the condition Ready, but `Unknown` from the first second of an outage.
+    package var readiness: String? {
+        condition("Ready").map { $0.reason == Self.unreachableReason ? "Unknown" : $0.status }
+    }
+    /// Nodes before version 0.15 lack it.
+    package static let versionAnnotation: String = "podmesh.io/version"
     package var internalAddress: String? {
         (json["status"]?["addresses"]?.array ?? [])
             .first { $0["type"]?.string == "InternalIP" }?["address"]?.string

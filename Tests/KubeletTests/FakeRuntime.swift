@@ -265,7 +265,7 @@ struct FakeRuntime {
                 directories.insert(path)
                 for entry in entries { files["\(path)/\(entry.path)"] = entry.content }
             case .nfs(_, let path, _): directories.insert(path)
-            case .hostPath, .subPath, .group: break
+            case .hostPath, .subPath, .group, .kubeletDirectory: break
             }
         }
     }

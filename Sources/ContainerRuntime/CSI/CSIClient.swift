@@ -135,19 +135,15 @@ package struct CSIClient: Sendable {
         _ method: String, _ message: Request = Google_Protobuf_Empty(), to socket: String,
         _ service: String = node
     ) async throws -> Response {
-        let transport: HTTP2ClientTransport.Posix = try HTTP2ClientTransport.Posix(
-            target: .unixDomainSocket(path: socket, authority: "localhost"),
-            transportSecurity: .plaintext)
-        let client: GRPCClient<HTTP2ClientTransport.Posix> = GRPCClient(transport: transport)
-        // Cancelled on return. A graceful shutdown would wait for a driver that hangs.
-        async let _: Void? = try? client.runConnections()
         do {
-            return try await client.unary(
-                request: ClientRequest(message: message),
-                descriptor: MethodDescriptor(fullyQualifiedService: service, method: method),
-                serializer: ProtobufSerializer<Request>(),
-                deserializer: ProtobufDeserializer<Response>(), options: .within(deadline)
-            ) { try $0.message }
+            return try await withPluginConnection(to: socket) { client in
+                try await client.unary(
+                    request: ClientRequest(message: message),
+                    descriptor: MethodDescriptor(fullyQualifiedService: service, method: method),
+                    serializer: ProtobufSerializer<Request>(),
+                    deserializer: ProtobufDeserializer<Response>(), options: .within(deadline)
+                ) { try $0.message }
+            }
         } catch let error as RPCError {
             throw Kubelet.RuntimeError(ofDriver: error)
         }

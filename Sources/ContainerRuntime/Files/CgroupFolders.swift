@@ -109,7 +109,7 @@ package enum CgroupFolders {
     }
 
     /// A file of a group, from each hierarchy that has it.
-    private static func texts(of file: String, in group: String) -> [String] {
+    static func texts(of file: String, in group: String) -> [String] {
         ((try? folders(of: group)) ?? []).compactMap { try? SystemFile.text(of: "\($0)/\(file)") }
     }
 

@@ -6,6 +6,7 @@ extension PodFiles {
     /// Unmounts what is mounted below the folder, innermost first, then removes it. Nothing is
     /// removed while a mount is left: it may be somebody's data.
     static func removePodDirectory(_ path: String, logDirectory: String?) throws {
+        try path.split(separator: "/").last.map(KubeletPodDirectory.init)?.remove()
         try unmount(below: path)
         try FileTree.remove(path)
         guard let logDirectory else { return }

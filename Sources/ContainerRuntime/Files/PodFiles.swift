@@ -46,6 +46,8 @@ enum PodFiles {
             try makeEmptyDirectory(path, group: group)
         case .group(let path, let group, let onlyOnMismatch):
             try VolumeGroup(group).take(path, onlyOnMismatch: onlyOnMismatch)
+        case .kubeletDirectory(let uid, let volumes):
+            try KubeletPodDirectory(uid: uid).create(with: volumes)
         case .subPath(let volume, let path, let target, let reason):
             do {
                 try SubPath.bind(path, of: volume, to: target)

@@ -124,6 +124,11 @@ extension Runtime_V1_ContainerConfig {
         }
         mounts = container.mounts.map { Runtime_V1_Mount($0, users: container.namespaces.users) }
         for device in container.devices { add(8, WireMessage(device)) }
+        for name in container.cdiDevices {
+            var device: WireMessage = WireMessage()
+            device.append(1, name)
+            add(17, device)
+        }
         labels = container.labels
         annotations = container.annotations
         annotations[RuntimeClient.snapshotLabel] = "true"

@@ -74,6 +74,7 @@ extension MachineStatistics {
 extension ContainerStatistics {
     /// What only its control group tells, by the names of version 2 or of version 1.
     fileprivate mutating func read(_ group: String) {
+        diskIO = DiskCounters { CgroupFolders.texts(of: $0, in: group) }.byDevicePath
         let memory = CgroupFolders.numbers(of: "memory.stat", in: group)
         cachedBytes = memory["file"] ?? memory["total_cache"] ?? 0
         let processor = CgroupFolders.numbers(of: "cpu.stat", in: group)

@@ -111,16 +111,20 @@ package final class RuntimeClient: Sendable {
         _ request: RuntimeRequest
     ) async -> Result<RuntimeResponse, Kubelet.RuntimeError> {
         // Outside of the lane, where a dead file server would keep others from their turn.
-        if case .createContainer(_, let container, _) = request, !container.preparation.isEmpty {
+        var request: RuntimeRequest = request
+        if case .createContainer(let id, var container, let sandbox) = request {
             do {
-                try await onThreadOfItsOwn { try PodFiles.prepare(container.preparation) }
+                let steps: [PreparationStep] = container.preparation
+                if !steps.isEmpty { try await onThreadOfItsOwn { try PodFiles.prepare(steps) } }
+                try await container.allocateDevices()
+                request = .createContainer(sandboxID: id, container, sandbox: sandbox)
             } catch {
                 return .failure(Kubelet.RuntimeError(describing: error, of: request))
             }
         }
         let lane = Self.lane(of: request)
         let askedAt = ContinuousClock.now
-        return await lanes[lane.rawValue].within {
+        return await lanes[lane.rawValue].within { [request] in
             // A probe that had to wait for its turn would else say that its container is ill.
             let start = lane == .command ? .now : askedAt
             let deadline = start + .nanoseconds(request.timeout.nanoseconds)

@@ -11,6 +11,7 @@ struct ContainerBuilder {
     /// Nil with the machine's users.
     let users: UserRange?
     let cgroupPath: String?
+    let reservedDevices: String?
 
     private var podSecurity: JSON { pod.spec["securityContext"] ?? [:] }
 
@@ -30,6 +31,7 @@ struct ContainerBuilder {
         // In place of whatever the Pod's own annotations say.
         result.annotations[PodLabels.users] = users?.text
         result.annotations[PodLabels.cgroup] = cgroupPath
+        result.annotations[PodLabels.devices] = reservedDevices
         result.cgroup = cgroup
         result.cgroupParent = cgroup?.path ?? ""
         if machine.runtime.hasUnprivilegedNetworking, !pod.usesHostNetwork {

@@ -17,6 +17,9 @@ package struct ContainerConfiguration: Sendable, Equatable {
     package var environment: [EnvironmentVariable] = []
     package var mounts: [Mount] = []
     package var devices: [Device] = []
+    /// The shell adds what their plugins ask for, before it calls the runtime.
+    package var deviceGrants: [DeviceGrant] = []
+    package var cdiDevices: [String] = []
     package var labels: [String: String] = [:]
     package var annotations: [String: String] = [:]
     /// Relative to the sandbox's log directory: `<container>/<attempt>.log`.
@@ -153,6 +156,9 @@ package enum PreparationStep: Sendable, Equatable {
     /// meanwhile, leads out of the volume; failures are
     /// ``RuntimeError/Code/misconfigured`` with `reason`.
     case subPath(volume: String, path: String, target: String, reason: String)
+    /// Shows a Pod under `/var/lib/kubelet/pods`, where backup agents look for it, with these
+    /// directories by their paths below `volumes`.
+    case kubeletDirectory(uid: String, volumes: [String: String])
 
     var isGroup: Bool { if case .group = self { true } else { false } }
 }

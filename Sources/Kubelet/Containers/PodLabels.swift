@@ -16,6 +16,8 @@ enum PodLabels {
 
     /// podmesh's own: the ``UserRange`` of a sandbox.
     static let users = "podmesh.io/users"
+    /// podmesh's own: the devices of a sandbox's Pod.
+    static let devices: String = "podmesh.io/devices"
     /// podmesh's own: the cgroup of a sandbox's Pod.
     static let cgroup = "podmesh.io/cgroup"
 

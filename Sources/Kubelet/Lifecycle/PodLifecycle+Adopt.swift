@@ -253,6 +253,7 @@ extension PodLifecycle {
             // And the guard would miss one in another cgroup.
             let newest = sandboxes.filter {
                 $0.isReady && $0.users == turn.users && turn.configuration.cgroup(of: $0) == cgroup
+                    && $0.annotations[PodLabels.devices] == turn.devices.annotation(of: uid)
             }.max { $0.attempt < $1.attempt }
             guard let newest, stage == .active else { return }
             turn.marks.append("sandbox adopted after a lost answer")

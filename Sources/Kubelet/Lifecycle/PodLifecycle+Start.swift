@@ -227,7 +227,7 @@ extension PodLifecycle {
             guard stage == .active, turn.lease.isHeld, turn.hasRoom, volumes.missing == nil,
                 turn.isNetworkReady || pod.usesHostNetwork, areCSIVolumesReady(turn)
             else { break }
-            if let fault = sandboxFault(turn) {
+            if let fault = sandboxFault(turn) ?? turn.devices.reserve(for: pod, on: turn.node) {
                 noteFailedSandbox(fault, &turn)
                 break
             }
@@ -402,6 +402,8 @@ extension PodLifecycle {
                 container.spec, attempt: container.nextAttempt, image: image,
                 environment: try environment.variables(for: container.spec),
                 addresses: fields(turn).podAddresses)
+            configuration.deviceGrants = try turn.devices.grants(
+                to: container.spec, of: pod, on: turn.machine)
             if let target {
                 configuration.namespaces.processes = .target
                 configuration.namespaces.targetID = target

@@ -255,7 +255,8 @@ struct PodLifecycle: Sendable {
     func builder(_ turn: PodTurn) -> ContainerBuilder {
         ContainerBuilder(
             pod: grantedPod, configuration: turn.configuration, paths: paths,
-            machine: turn.machine, sources: turn.sources, users: turn.users, cgroupPath: cgroup)
+            machine: turn.machine, sources: turn.sources, users: turn.users, cgroupPath: cgroup,
+            reservedDevices: turn.devices.annotation(of: uid))
     }
 
     private mutating func clearStrays(_ turn: inout PodTurn) {

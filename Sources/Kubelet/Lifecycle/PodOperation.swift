@@ -109,6 +109,8 @@ struct PodTurn {
     var isDraining: Bool = false
     /// What is set aside for the Pod's user namespace.
     var users: UserRange?
+    /// The Pod reserves its own in it.
+    var devices: DeviceManager = DeviceManager()
     var imageAccess = ImageAccess()
     /// What the Pod's containers used when the machine was last looked at, by name.
     var usage: [String: ContainerStatistics] = [:]

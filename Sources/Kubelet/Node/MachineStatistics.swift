@@ -93,6 +93,8 @@ package struct ContainerStatistics: Sendable, Equatable {
     package var periods: Int64 = 0
     package var throttledPeriods: Int64 = 0
     package var throttledNanoseconds: UInt64 = 0
+    /// By device, the counters `rios`, `wios`, `rbytes` and `wbytes` of `io.stat`.
+    package var diskIO: [String: [String: Int64]] = [:]
 
     package init(cpuNanoseconds: UInt64, workingSetBytes: Int64, writtenBytes: Int64) {
         self.cpuNanoseconds = cpuNanoseconds

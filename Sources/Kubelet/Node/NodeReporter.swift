@@ -16,6 +16,12 @@ struct NodeReporter: Sendable {
     /// What other parts of the daemon publish on the Node; null removes an annotation.
     var annotations: [String: JSON] = [:] { didSet { isStale = true } }
 
+    /// By resource.
+    var devicePlugins: [String: DevicePlugin] = [:] { didSet { isStale = true } }
+    private var deviceResources: [String] {
+        Set(devicePlugins.keys).union(document?.deviceResources ?? []).sorted()
+    }
+
     /// Set while the runtime's containers have not been listed for too long.
     var relistMessage: String? { didSet { if relistMessage != oldValue { isStale = true } } }
 
@@ -153,8 +159,7 @@ struct NodeReporter: Sendable {
     /// the daemon or of the runtime, says nothing yet: its Pods run on, and the taint would evict
     /// them all.
     private func isHoldingBack(_ node: Node?, _ now: Instant) -> Bool {
-        guard let notReadySince, let ready = node?.condition("Ready"), ready.status != "False",
-            !isShuttingDown
+        guard let notReadySince, let ready = node?.readiness, ready != "False", !isShuttingDown
         else { return false }
         return now - notReadySince < limits.nodeNotReadyDelay
     }
@@ -223,7 +228,11 @@ struct NodeReporter: Sendable {
     // MARK: The document
 
     private func annotationChanges(from present: [String: String]) -> [(String, JSON)] {
-        annotations.filter { present[$0.key] != $0.value.string }
+        var wanted: [String: JSON] = annotations
+        if !devicePlugins.isEmpty {
+            wanted[Node.deviceResourcesAnnotation] = .string(deviceResources.joined(separator: ","))
+        }
+        return wanted.filter { present[$0.key] != $0.value.string }
             .sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
@@ -320,6 +329,10 @@ struct NodeReporter: Sendable {
             "pods": .string(String(limits.podsMax)),
         ]
         for pages in machine.hugePages { result[pages.resource] = .string(pages.amount) }
+        for resource in deviceResources {
+            let count: Int? = devicePlugins[resource]?.health.count { $0.value || !isAllocatable }
+            result[resource] = .string("\(count ?? 0)")
+        }
         return result
     }
 

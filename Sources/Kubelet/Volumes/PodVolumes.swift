@@ -66,17 +66,30 @@ struct PodVolumes {
             .directory(path: paths.logDirectory, mode: 0o755, group: nil),
             .directory(path: paths.directory, mode: 0o750, group: nil),
         ]
+        var shown: [String: String] = [:]
         var room = Self.bytesMax
         for volume in pod.mountedVolumes {
             do throws(VolumeError) {
                 let own = try self.steps(for: volume, &room)
                 if let refusal = refusal(of: volume) { throw refusal }
                 steps += own
+                if let (name, path) = dataDirectory(of: volume) { shown[name] = path }
             } catch {
                 guard present.contains(volume["name"]?.string ?? "") else { throw error }
             }
         }
-        return steps
+        return steps + [.kubeletDirectory(uid: pod.uid, volumes: shown)]
+    }
+
+    /// Of a volume with data to back up: what Kubernetes calls its directory, and where it is.
+    private func dataDirectory(of volume: JSON) -> (name: String, path: String)? {
+        guard let location = try? paths.location(of: volume, in: pod, sources), !location.isDevice
+        else { return nil }
+        let claimed: ClaimedVolume? = try? ClaimedVolume.find(volume, of: pod, in: sources)
+        let name: String = claimed?.name ?? volume["name"]?.string ?? ""
+        return [("emptyDir", "empty-dir"), ("local", "local-volume"), ("nfs", "nfs")]
+            .first { (claimed?.spec ?? volume)[$0.0] != nil }
+            .map { ("kubernetes.io~\($0.1)/\(name)", location.path) }
     }
 
     /// What stands against a volume whose sources are there.
