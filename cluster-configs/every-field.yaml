@@ -93,8 +93,8 @@ network:
     encryption: none
     wireGuardPort: 51871
 
-# These two fields and addons.traefik apply to the whole cluster: set them on one node, or equal on
-# several, and restart its daemon.
+# This section, addons.traefik and traefik apply to the whole cluster: set them on one node, or equal
+# on several, and restart its daemon.
 loadBalancer:
     # Serves Services of type LoadBalancer. Without this field it is on, except in clusters created
     # by version 0.13.
@@ -102,6 +102,9 @@ loadBalancer:
     # Free addresses of the nodes' subnet, such as 192.0.2.240-192.0.2.250 or 192.0.2.16/28. Each
     # Service gets one. If empty, Services use the nodes' own addresses.
     addresses: []
+    # Without a pool, Services also use the nodes' further addresses, such as a VPN's. Without this
+    # field it is off in clusters created before version 0.15.
+    allNodeAddresses: true
 
 addons:
     # Manifests in this directory are applied to the cluster and kept applied.
@@ -109,6 +112,16 @@ addons:
     # Runs Traefik as the default IngressClass. Without this field it is on in clusters created by
     # "podmesh up".
     traefik: true
+
+traefik:
+    image: docker.io/library/traefik:v3.7.9
+    # They follow podmesh's own, and override them.
+    arguments: [--log.level=INFO]
+    # Entry points and their ports, such as "dns: 53/UDP".
+    ports: {web: 80, websecure: 443}
+    # Backends see the client's address. Without this field it is off in clusters created before
+    # version 0.15.
+    preserveClientIP: true
 
 storage:
     # Where this node creates the volumes of the StorageClasses local and local-path.
@@ -157,6 +170,8 @@ control:
     # Finished Pods to keep before the oldest are deleted; 0 keeps all. The same as Kubernetes'
     # terminated-pod-gc-threshold.
     terminatedPods: 12500
+    # For how long an unreachable Node is Ready=False before it is Ready=Unknown.
+    nodeMonitorGraceSeconds: 50
     # Spreads replicas again after an outage. It applies to the whole cluster.
     respread: true
 

@@ -37,7 +37,8 @@ extension AddOnCore {
                 "\(foreign.place) exists and is not the add-on's, so the add-on is not applied; "
                     + "delete that object, or set addons.traefik to false", about: subject)
         }
-        if let notice = traefik.notice { pass.report(notice, about: subject) }
+        for notice in traefik.notices { pass.report(notice, about: subject) }
+        pass.problems += traefik.ingressProblems
         keep(traefik.addOn, reportedAs: "", &pass)
     }
 
@@ -106,8 +107,9 @@ extension AddOnCore {
             } else if object.apiVersion.hasPrefix("helm.cattle.io/") {
                 problem =
                     "podmesh lacks k3s' Helm controller; "
-                    + (object.name == Traefik.name ? "set addons.traefik to false, and " : "")
-                    + "use \"helm install\", or put the output of \"helm template\" in this file"
+                    + (object.name == Traefik.name
+                        ? "set traefik.image, traefik.arguments or traefik.ports in config.yaml"
+                        : "use \"helm install\", or put the output of \"helm template\" here")
             } else {
                 problem =
                     "the cluster has no such kind in \(object.apiVersion); correct it, or add "

@@ -77,7 +77,9 @@ package struct AddOnCore: Sendable {
             }
             for problem in reporter.due(of: pass.problems, at: now, into: &out) {
                 let event: JSON = ProblemReporter.event(of: problem, at: wall)
-                send(.create(event: event), for: .event(problem), into: &out)
+                send(
+                    .create(event: event, in: problem.subject.namespace), for: .event(problem),
+                    into: &out)
             }
         }
     }
@@ -89,7 +91,7 @@ package struct AddOnCore: Sendable {
             write(Self.settingsSlot, request.body, over: nil, at: place, &pass) { request }
         }
         if let settings = settings.complete(at: pass.now) {
-            traefik.adapt(to: pass.cluster.snapshot)
+            traefik.adapt(to: pass.cluster.snapshot, settings)
             settings.isTraefikEnabled ? keepTraefik(&pass) : removeTraefik(&pass)
         }
         if let directoryProblem {

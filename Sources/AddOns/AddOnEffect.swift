@@ -47,9 +47,9 @@ package struct AddOnRequest: Sendable, Equatable {
         return AddOnRequest(method: .delete, path: path(of: key), body: options.bytes)
     }
 
-    static func create(event: JSON) -> AddOnRequest {
+    static func create(event: JSON, in namespace: String) -> AddOnRequest {
         AddOnRequest(
-            method: .post, path: "/api/v1/namespaces/\(AddOnRecord.namespace)/events",
+            method: .post, path: "/api/v1/namespaces/\(namespace)/events",
             body: event.bytes)
     }
 

@@ -91,6 +91,12 @@ struct ClusterReader: Sendable {
     }
 }
 
+extension KeyRange {
+    static func every(_ resource: Resource) -> KeyRange {
+        .resource(group: resource.group, resource: resource.plural)
+    }
+}
+
 extension ObjectKey {
     /// For resources that the Store keeps under their own name.
     var stored: Key {

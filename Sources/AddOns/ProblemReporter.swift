@@ -6,9 +6,10 @@ import Objects
 /// Turns problems that last into a log line and Warning Events.
 struct ProblemReporter: Sendable {
     struct Problem: Hashable, Sendable {
-        /// A ConfigMap of `kube-system`.
         let subject: ObjectKey
         let message: String
+        var uid: String = ""
+        var reason: String = "AddOnFailed"
     }
 
     private struct Report: Sendable {
@@ -56,7 +57,7 @@ struct ProblemReporter: Sendable {
         let message: [UInt8] = Array(problem.message.utf8.prefix(messageBytesMax))
         let suffix: String = hexDigest(message + "\(wall.seconds / periodSeconds)".utf8)
         return EventDraft(
-            about: problem.subject, uid: "", isWarning: true, reason: "AddOnFailed",
+            about: problem.subject, uid: problem.uid, isWarning: true, reason: problem.reason,
             message: String(decoding: message, as: UTF8.self), component: "podmesh-addons"
         ).json(name: "\(problem.subject.name).\(suffix)", wall: wall)
     }

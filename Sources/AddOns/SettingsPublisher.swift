@@ -60,10 +60,13 @@ package struct SettingsPublisher: Sendable {
         isPublished = true
         for (field, value) in fields {
             guard let old = settings[field], old != value else { continue }
+            // Arguments may hold credentials.
+            let change: String =
+                field == .traefikArguments ? "" : " from \(JSON.string(old).text) to \"\(value)\""
             out.append(
                 .warn(
-                    "this node's configuration changed the cluster's \(field.rawValue) from "
-                        + "\(JSON.string(old).text) to \"\(value)\"; if other nodes set it, make "
+                    "this node's configuration changed the cluster's \(field.rawValue)\(change)"
+                        + "; if other nodes set it, make "
                         + "them agree, because the node that starts last wins"))
         }
     }

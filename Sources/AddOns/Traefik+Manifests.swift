@@ -1,4 +1,5 @@
 import JSON
+import Objects
 
 extension Traefik {
     private static let namespace: String = "kube-system"
@@ -11,26 +12,43 @@ extension Traefik {
 
     static func manifests(_ surroundings: Surroundings, apiPort: Int) -> [JSON] {
         let account: JSON = object("v1", "ServiceAccount", in: namespace)
-        var deployment: JSON = object("apps/v1", "Deployment", in: namespace)
-        deployment["spec"] = [
-            "replicas": 2, "selector": ["matchLabels": labels],
-            "strategy": ["rollingUpdate": ["maxUnavailable": 0, "maxSurge": 1]],
-            "template": ["metadata": ["labels": labels], "spec": pod(surroundings, apiPort)],
-        ]
         var service: JSON = object("v1", "Service", in: namespace)
-        service["spec"] = [
-            "type": "LoadBalancer", "selector": labels,
-            "ports": [
-                ["name": "web", "port": 80, "targetPort": "web"],
-                ["name": "websecure", "port": 443, "targetPort": "websecure"],
-            ],
-        ]
+        let ports: [JSON] = surroundings.options.entryPoints.map {
+            [
+                "name": .string($0.name), "port": .integer(Int64($0.port.number)),
+                "protocol": .string($0.port.transport), "targetPort": .string($0.name),
+            ]
+        }
+        service["spec"] = ["type": "LoadBalancer", "selector": labels, "ports": .array(ports)]
+        if surroundings.options.preservesClientIP {
+            service[path: ["spec", "externalTrafficPolicy"]] = "Local"
+        }
         var ingressClass: JSON = object("networking.k8s.io/v1", "IngressClass")
-        ingressClass["spec"] = ["controller": "traefik.io/ingress-controller"]
+        ingressClass["spec"] = ["controller": controller]
         if surroundings.otherDefaultClass == nil {
             ingressClass[path: ["metadata", "annotations", defaultClassAnnotation]] = "true"
         }
-        return [ingressClass, account, role, binding, deployment, service]
+        return [ingressClass, account, role, binding, workload(surroundings, apiPort), service]
+    }
+
+    private static func workload(_ surroundings: Surroundings, _ apiPort: Int) -> JSON {
+        var metadata: JSON = ["labels": labels]
+        if let revision = surroundings.environmentRevision {
+            metadata["annotations"] = ["podmesh.io/environment-revision": .string("\(revision)")]
+        }
+        var spec: JSON = [
+            "selector": ["matchLabels": labels],
+            "template": ["metadata": metadata, "spec": pod(surroundings, apiPort)],
+        ]
+        let isDaemonSet: Bool = surroundings.options.runsOnEveryNode
+        spec[isDaemonSet ? "updateStrategy" : "strategy"] = [
+            "rollingUpdate": ["maxUnavailable": 0, "maxSurge": 1]
+        ]
+        if !isDaemonSet { spec["replicas"] = 2 }
+        var workload: JSON = object(
+            "apps/v1", isDaemonSet ? "DaemonSet" : "Deployment", in: namespace)
+        workload["spec"] = spec
+        return workload
     }
 
     private static func object(
@@ -49,7 +67,8 @@ extension Traefik {
         }
         var role: JSON = object("\(rbacGroup)/v1", "ClusterRole", named: roleName)
         role["rules"] = [
-            rule("", ["nodes", "secrets", "services"]),
+            rule("", ["configmaps", "nodes", "secrets", "services"]),
+            rule(.string(group), .array(customResources.map(JSON.string))),
             rule("discovery.k8s.io", ["endpointslices"]),
             rule("networking.k8s.io", ["ingressclasses", "ingresses"]),
             rule("networking.k8s.io", ["ingresses/status"], ["update"]),
@@ -79,7 +98,7 @@ extension Traefik {
         ]
         // Every cluster starts with both replicas on its first node. This change of the template
         // moves one when the second node joins, which a mere preference would never do.
-        if surroundings.hasSeveralNodes {
+        if surroundings.hasSeveralNodes, !surroundings.options.runsOnEveryNode {
             let term: JSON = [
                 "topologyKey": "kubernetes.io/hostname", "labelSelector": ["matchLabels": labels],
                 "matchLabelKeys": ["pod-template-hash"],
@@ -93,8 +112,15 @@ extension Traefik {
 
     private static func container(_ surroundings: Surroundings, _ apiPort: Int) -> JSON {
         let ping: JSON = ["path": "/ping", "port": "ping"]
+        let ports: [JSON] = surroundings.options.entryPoints.map {
+            [
+                "name": .string($0.name), "containerPort": .integer($0.containerPort),
+                "protocol": .string($0.port.transport),
+            ]
+        }
         return [
-            "name": .string(name), "image": .string(image), "command": ["traefik"],
+            "name": .string(name), "image": .string(surroundings.options.image),
+            "command": ["traefik"],
             "args": .array(arguments(surroundings).map(JSON.string)),
             // Through the Service, a watch could hang on a dead node and miss that node's death.
             "env": [
@@ -104,16 +130,16 @@ extension Traefik {
                 ],
                 ["name": "KUBERNETES_SERVICE_PORT", "value": .string("\(apiPort)")],
             ],
-            "ports": [
-                ["name": "web", "containerPort": 8_000],
-                ["name": "websecure", "containerPort": 8_443],
-                ["name": "ping", "containerPort": 8_080],
-            ],
+            "envFrom": [["secretRef": ["name": .string(environment.name), "optional": true]]],
+            "ports": .array(ports + [["name": "ping", "containerPort": 8_080]]),
             // The ping succeeds a moment before the routes are loaded.
             "readinessProbe": [
                 "httpGet": ping, "initialDelaySeconds": 2, "periodSeconds": 5, "timeoutSeconds": 5,
             ],
-            "livenessProbe": ["httpGet": ping, "failureThreshold": 6, "timeoutSeconds": 5],
+            "livenessProbe": [
+                "httpGet": ping, "initialDelaySeconds": 10, "failureThreshold": 6,
+                "timeoutSeconds": 5,
+            ],
             "resources": ["requests": ["cpu": "50m", "memory": "64Mi"]],
             "securityContext": [
                 "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true,
@@ -127,25 +153,37 @@ extension Traefik {
         var arguments: [String] = [
             "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
             "--log.level=INFO", "--log.noColor=true",
-            "--entryPoints.web.address=:8000", "--entryPoints.websecure.address=:8443",
             "--entryPoints.websecure.http.tls=true",
             "--entryPoints.ping.address=:8080", "--ping.entryPoint=ping",
             "\(provider).ingressEndpoint.publishedService=\(namespace)/\(name)",
             "\(provider).allowEmptyServices=true", "\(provider).strictPrefixMatching=true",
             // By default the Pods of a dead node get requests for 2 s more, which hang for 30 s.
             "--providers.providersThrottleDuration=100ms",
-            "--serversTransport.forwardingTimeouts.dialTimeout=500ms",
+            // Linux repeats a lost SYN after 1 s, and again after 3 s at most.
+            "--serversTransport.forwardingTimeouts.dialTimeout=4s",
         ]
+        arguments += surroundings.options.entryPoints.map {
+            "--entryPoints.\($0.name).address=:\($0.containerPort)/"
+                + $0.port.transport.lowercased()
+        }
         for entryPoint in ["web", "websecure"] {
             let lifeCycle: String = "--entryPoints.\(entryPoint).transport.lifeCycle"
             // Nodes send it new connections until they learn that it terminates.
             arguments += [
                 "\(lifeCycle).requestAcceptGraceTimeout=2s", "\(lifeCycle).graceTimeOut=20s",
                 "--entryPoints.\(entryPoint).asDefault=true",
+                // It bounds a whole upload.
+                "--entryPoints.\(entryPoint).transport.respondingTimeouts.readTimeout=1h",
             ]
         }
         // Otherwise it also serves Ingresses without a class, and those of any other Traefik.
         if surroundings.hasOtherClass { arguments.append("\(provider).ingressClass=\(name)") }
-        return arguments
+        if surroundings.hasCRDs {
+            arguments.append("--providers.kubernetesCRD.allowEmptyServices=true")
+            if surroundings.hasOtherTraefik {
+                arguments.append("--providers.kubernetesCRD.ingressClass=\(name)")
+            }
+        }
+        return arguments + surroundings.options.arguments
     }
 }

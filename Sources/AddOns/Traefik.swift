@@ -11,15 +11,36 @@ package struct Traefik: Sendable {
         var hasSeveralNodes: Bool = false
         var hasOtherClass: Bool = false
         var otherDefaultClass: String?
+        var hasOtherTraefik: Bool = false
+        var missingCRDs: [String] = customResources
+        /// Of the Secret that holds its environment.
+        var environmentRevision: UInt64?
+        var options: TraefikOptions = TraefikOptions(ClusterSettings([:]))
+
+        /// Traefik reads none of its custom resources until it can list all.
+        var hasCRDs: Bool { missingCRDs.isEmpty }
     }
 
     private let apiPort: Int
     private var surroundings: Surroundings = Surroundings()
     private(set) var addOn: AddOn
+    private var middlewares: MiddlewareCheck = MiddlewareCheck()
+    private(set) var ingressProblems: [ProblemReporter.Problem] = []
 
     /// No file can have this name, because it has no extension.
     static let name: String = "traefik"
-    static let image: String = "docker.io/library/traefik:v3.7.1"
+    static let group: String = "traefik.io"
+    static let controller: JSON = "traefik.io/ingress-controller"
+    static let customResources: [String] = [
+        "ingressroutes", "ingressroutetcps", "ingressrouteudps", "middlewares", "middlewaretcps",
+        "serverstransports", "serverstransporttcps", "tlsoptions", "tlsstores", "traefikservices",
+    ]
+    static let crdAdvice: String =
+        "install its CRDs: kubectl apply --server-side --filename "
+        + "https://raw.githubusercontent.com/traefik/traefik/\(TraefikOptions.version)/docs/"
+        + "content/reference/dynamic-configuration/kubernetes-crd-definition-v1.yml"
+    static let environment: ObjectKey = ObjectKey(
+        .secrets, namespace: "kube-system", name: "traefik-environment")
     static let defaultClassAnnotation: String = "ingressclass.kubernetes.io/is-default-class"
 
     /// Of nodes whose manifests differ, that with the newest version wins, and then the one that
@@ -32,25 +53,39 @@ package struct Traefik: Sendable {
         addOn = Self.addOn(surroundings, apiPort: apiPort, rank: numbers + [startedAt.seconds])
     }
 
-    var notice: String? {
-        surroundings.otherDefaultClass.map {
-            "\(addOn.origin): IngressClass \($0) is the default, so Traefik serves only Ingresses "
-                + "of the class traefik; set addons.traefik to false if it is not needed"
+    var notices: [String] {
+        var notices: [String] = []
+        if let other = surroundings.otherDefaultClass {
+            notices.append(
+                "IngressClass \(other) is the default, so Traefik serves only Ingresses of the "
+                    + "class traefik; set addons.traefik to false if it is not needed")
         }
+        if let missing = surroundings.missingCRDs.first,
+            surroundings.missingCRDs != Self.customResources
+        {
+            notices.append(
+                "Traefik ignores its custom resources, because \(missing).\(Self.group) is "
+                    + "missing; \(Self.crdAdvice)")
+        }
+        return notices.map { "\(addOn.origin): \($0)" }
     }
 
-    mutating func adapt(to snapshot: Snapshot) {
-        func all(_ resource: Resource) -> KeyRange {
-            .resource(group: resource.group, resource: resource.plural)
-        }
-        let others: [ObjectMeta] = snapshot.list(all(.ingressClasses))
-            .filter { $0.key.name != Self.name }
-            .map { ObjectMeta($0.document.json["metadata"] ?? [:]) }
+    mutating func adapt(to snapshot: Snapshot, _ settings: ClusterSettings) {
+        let others: [JSON] = snapshot.list(.every(.ingressClasses))
+            .filter { $0.key.name != Self.name }.map(\.document.json)
         let found: Surroundings = Surroundings(
-            hasSeveralNodes: snapshot.count(all(.nodes)) > 1, hasOtherClass: !others.isEmpty,
-            otherDefaultClass: others.first {
+            hasSeveralNodes: snapshot.count(.every(.nodes)) > 1, hasOtherClass: !others.isEmpty,
+            otherDefaultClass: others.map { ObjectMeta($0["metadata"] ?? [:]) }.first {
                 $0.annotations[Self.defaultClassAnnotation] == "true"
-            }?.name)
+            }?.name,
+            hasOtherTraefik: others.contains { $0["spec"]?["controller"] == Self.controller },
+            missingCRDs: Self.customResources.filter {
+                snapshot[ObjectKey(.customResourceDefinitions, name: "\($0).\(Self.group)").stored]
+                    == nil
+            },
+            environmentRevision: snapshot[Self.environment.stored]?.modRevision.number,
+            options: TraefikOptions(settings))
+        if settings.isTraefikEnabled { ingressProblems = middlewares.problems(in: snapshot, found) }
         guard found != surroundings else { return }
         // The digest stays, so that nodes of one version never take each other for rivals.
         let digest: String = addOn.digest

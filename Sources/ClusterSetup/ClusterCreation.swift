@@ -65,7 +65,8 @@ package struct ClusterCreation: Sendable {
 
     private func settings(at now: WallTime) -> IdentityDirectory.BootstrapDocument {
         let key: ObjectKey = ClusterSettings.key
-        let enabled: [ClusterSettings.Field] = [.loadBalancer] + (hasTraefik ? [.traefik] : [])
+        let enabled: [ClusterSettings.Field] =
+            [.loadBalancer, .allNodeAddresses, .traefikClientIP] + (hasTraefik ? [.traefik] : [])
         var document: JSON = [
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": [

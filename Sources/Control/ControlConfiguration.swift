@@ -53,6 +53,8 @@ package struct ControlConfiguration: Sendable {
     package var daemonRetryDelay = Span.seconds(3)
     /// How many Pods that have ended stay (`terminated-pod-gc-threshold`); zero for all.
     package var terminatedPodsMax = 12_500
+    /// For how long an unreachable Node is `Ready=False` before it is `Unknown`.
+    package var nodeMonitorGracePeriod: Span = .seconds(50)
 
     package init(
         clusterCIDR: IPv4Network, serviceCIDR: IPv4Network, authorityPEM: String,

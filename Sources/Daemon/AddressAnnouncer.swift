@@ -7,7 +7,8 @@ package import Services
 ///
 /// Nodes that can announce gossip their subnets. Every node ranks them for each address by the same
 /// hash (rendezvous hashing), so nodes that agree on who is alive agree on the holder without a
-/// quorum, and a failure moves only the addresses of the failed node.
+/// quorum, and a failure moves only the addresses of the failed node. An ``AddressClaim`` counts
+/// before the rank, so an address stays where it is when a node returns.
 package struct AddressAnnouncer: Sendable {
     /// What ``review(at:)`` found.
     package struct Review: Sendable, Equatable {
@@ -19,6 +20,8 @@ package struct AddressAnnouncer: Sendable {
 
     private struct Peer: Equatable {
         var subnets: [IPv4Network]
+        /// Nil from version 0.14, which goes by rank alone.
+        var claim: AddressClaim?
         /// Until when it keeps its addresses, although its daemon has stopped.
         var awayUntil: Instant?
     }
@@ -26,6 +29,8 @@ package struct AddressAnnouncer: Sendable {
     /// A node's kernel goes on forwarding while its daemon restarts, and moving an address resets
     /// its connections.
     package static let restartGrace: Span = .seconds(10)
+    /// Long enough for gossip to settle after a partition.
+    private static let weakPeriod: Span = .seconds(10)
     /// As many as fit into a gossip tag.
     private static let subnetsMax: Int = 4
 
@@ -41,8 +46,12 @@ package struct AddressAnnouncer: Sendable {
 
     /// The subnets in which this node offers to announce; its peers learn them by gossip.
     package private(set) var offer: [IPv4Network] = []
+    /// Gossiped with the offer.
+    package private(set) var claim: AddressClaim?
+    /// Nil while the node is alone.
+    private var weakUntil: Instant?
     private var isStale: Bool = false
-    private var graceEnd: Instant?
+    private var nextChange: Instant?
     private var peers: [MachineName: Peer] = [:]
     private var held: [IPv4Address] = []
     private var hasPeerAppeared: Bool = false
@@ -50,11 +59,12 @@ package struct AddressAnnouncer: Sendable {
     package init(name: MachineName) { self.name = name }
 
     /// When to call ``review(at:)``.
-    package var deadline: Instant? { isStale ? .zero : graceEnd }
+    package var deadline: Instant? { isStale ? .zero : nextChange }
 
     /// Takes what gossip says of another node, and what that node offers.
     package mutating func note(
-        _ peer: MachineName, _ status: GossipMember.Status, offer: [IPv4Network], at now: Instant
+        _ peer: MachineName, _ status: GossipMember.Status, offer: [IPv4Network],
+        claim: AddressClaim? = nil, at now: Instant
     ) {
         let old: Peer? = peers[peer]
         switch status {
@@ -63,7 +73,7 @@ package struct AddressAnnouncer: Sendable {
         case _ where offer.isEmpty && old?.awayUntil != nil: break
         case _ where offer.isEmpty: peers[peer] = nil
         case .left: peers[peer]?.awayUntil = old?.awayUntil ?? now + Self.restartGrace
-        case .alive, .suspect: peers[peer] = Peer(subnets: offer)
+        case .alive, .suspect: peers[peer] = Peer(subnets: offer, claim: claim)
         }
         if peers[peer] != old { isStale = true }
         if old == nil, peers[peer] != nil { hasPeerAppeared = true }
@@ -72,7 +82,10 @@ package struct AddressAnnouncer: Sendable {
     package mutating func review(at now: Instant) -> Review {
         isStale = false
         peers = peers.filter { now < $0.value.awayUntil ?? .distantFuture }
-        graceEnd = peers.values.compactMap(\.awayUntil).min()
+        weakUntil = peers.isEmpty || offer.isEmpty ? nil : weakUntil ?? now + Self.weakPeriod
+        let isSticky: Bool = !peers.isEmpty && peers.values.allSatisfy { $0.claim != nil }
+        let changes: [Instant?] = peers.values.map(\.awayUntil) + [isSticky ? weakUntil : nil]
+        nextChange = changes.compactMap { $0 }.filter { $0 > now }.min()
         var offers: [MachineName: [IPv4Network]] = peers.mapValues(\.subnets)
         offers[name] = offer
         var review: Review = Review()
@@ -84,7 +97,8 @@ package struct AddressAnnouncer: Sendable {
             }
             if neighbours.isEmpty, canServe { review.unreachable.append(balanced) }
             let holder: MachineName? = neighbours.filter { balanced.nodes?.contains($0) ?? true }
-                .map { (Self.rank($0, address), $0) }.max { $0 < $1 }?.1
+                .map { (isSticky ? strength(of: $0, address) : 0, Self.rank($0, address), $0) }
+                .max { $0 < $1 }?.2
             if holder == name { own.insert(address) }
         }
         // A peer that was cut off has announced the same addresses to its side.
@@ -93,7 +107,16 @@ package struct AddressAnnouncer: Sendable {
             review.announcement = held
         }
         hasPeerAppeared = false
+        let former: AddressClaim? = claim
+        claim = offer.isEmpty ? nil : AddressClaim(own, isWeak: now < weakUntil ?? .distantFuture)
+        isStale = isSticky && claim != former
         return review
+    }
+
+    private func strength(of node: MachineName, _ address: IPv4Address) -> Int {
+        // A daemon that starts takes what nobody claims: that is what it held before its restart.
+        let known: AddressClaim? = node == name ? claim : peers[node]?.claim
+        return known.map { 2 * $0.strength(for: address) } ?? 1
     }
 
     private mutating func updateOffer() {

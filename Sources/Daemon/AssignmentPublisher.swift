@@ -47,6 +47,8 @@ package struct AssignmentPublisher: Sendable {
     private var manualEndpoints: [Name: [String: [ServiceAssignment.ManualEndpoint]]] = [:]
     /// The Service of each such slice.
     private var serviceBySlice: [Name: Name] = [:]
+    /// Those that are labelled as being for DNS alone.
+    private var headlessSlices: Set<Name> = []
 
     /// The size of a row that all nodes take; endpoints beyond it are left out.
     package var rowBytesMax: Int = GossipLimits.entryBytesMax
@@ -99,11 +101,19 @@ package struct AssignmentPublisher: Sendable {
 
     /// How many ready endpoints of a Service did not fit its row.
     package func omittedEndpoints(of row: AssignmentEntry) -> Int {
-        guard let service = row.service,
-            let slices = manualEndpoints[Name(namespace: row.key.namespace, name: row.key.name)]
-        else { return 0 }
+        guard let service = row.service else { return 0 }
+        let slices = slices(of: Name(namespace: row.key.namespace, name: row.key.name), service)
         return slices.values.joined().count(where: \.isReady)
             - service.manualEndpoints.count(where: \.isReady)
+    }
+
+    private func slices(
+        of name: Name, _ service: ServiceAssignment
+    ) -> [String: [ServiceAssignment.ManualEndpoint]] {
+        manualEndpoints[name, default: [:]].filter {
+            service.clusterIP == nil
+                || !headlessSlices.contains(Name(namespace: name.namespace, name: $0.key))
+        }
     }
 
     /// What the table should say of a key; a tombstone of what is not there.
@@ -132,6 +142,7 @@ package struct AssignmentPublisher: Sendable {
 
     /// Slices of Pods that a selector found say nothing that the Pods' own rows do not.
     private mutating func setSlice(_ name: Name, _ json: JSON?) {
+        headlessSlices.remove(name)
         if let old = serviceBySlice.removeValue(forKey: name) {
             manualEndpoints[old]?[name.name] = nil
             if manualEndpoints[old]?.isEmpty == true { manualEndpoints[old] = nil }
@@ -143,6 +154,7 @@ package struct AssignmentPublisher: Sendable {
         else { return }
         let service = Name(namespace: name.namespace, name: owner)
         serviceBySlice[name] = service
+        if labels?["service.kubernetes.io/headless"] != nil { headlessSlices.insert(name) }
         manualEndpoints[service, default: [:]][name.name] = Self.manualEndpoints(json)
     }
 
@@ -218,7 +230,7 @@ package struct AssignmentPublisher: Sendable {
             return AssignmentEntry(key: key, revision: revision, value: .tombstone)
         }
         var assignment = Self.serviceAssignment(service.json)
-        let slices = manualEndpoints[name] ?? [:]
+        let slices = self.slices(of: name, assignment)
         for slice in slices.keys.sorted() {
             assignment.manualEndpoints += slices[slice] ?? []
             // An endpoint takes five bytes at least, and a Service may have thousands of slices.
@@ -260,8 +272,7 @@ package struct AssignmentPublisher: Sendable {
             keepsExternalTraffic: spec["externalTrafficPolicy"]?.string == "Local",
             healthCheckPort: number(spec["healthCheckNodePort"]) ?? 0,
             distribution: distribution(json),
-            isProxied: labels?["service.kubernetes.io/service-proxy-name"] == nil
-                && labels?["service.kubernetes.io/headless"] == nil)
+            isProxied: labels?["service.kubernetes.io/service-proxy-name"] == nil)
         if spec["sessionAffinity"]?.string == "ClientIP" {
             let seconds = spec["sessionAffinityConfig"]?["clientIP"]?["timeoutSeconds"]?.integer
             assignment.clientIPAffinitySeconds = Int32(clamping: seconds ?? 10_800)

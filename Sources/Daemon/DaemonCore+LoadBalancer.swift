@@ -11,12 +11,18 @@ extension DaemonCore {
     /// Reads the pool, and whether this node's label excludes it.
     mutating func reloadLoadBalancer() {
         let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
+        services.useSecondaryAddresses(settings.isEnabled(.allNodeAddresses))
         let node: Node? = object(ObjectKey(.nodes, name: configuration.name.text)).map(Node.init)
         let isOn: Bool = settings.isLoadBalancerEnabled && node?.isExcludedFromLoadBalancers != true
         let pool: AddressPool = isOn ? settings.pool ?? announcer.pool : AddressPool()
         guard pool != announcer.pool else { return }
         announcer.pool = pool
         reloadBalancedAddresses()
+    }
+
+    mutating func onSecondaryAddresses(_ addresses: [SecondaryAddress]) {
+        services.secondaryAddresses = addresses
+        reloadLoadBalancer()
     }
 
     mutating func reloadBalancedAddresses() {

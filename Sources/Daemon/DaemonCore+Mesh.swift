@@ -52,7 +52,9 @@ extension DaemonCore {
         reviewRowSize(at: now)
         let tags: MeshTags? = MeshTags(member.tags)
         virtualAddress.otherHolders[member.name] = tags?.addressTerm
-        announcer.note(member.name, member.status, offer: tags?.announcedSubnets ?? [], at: now)
+        announcer.note(
+            member.name, member.status, offer: tags?.announcedSubnets ?? [],
+            claim: tags?.addressClaim, at: now)
         // An upgrade may lift the limit for nodes that wait.
         if raft.membership.learners.count + raft.membership.voters.count
             >= configuration.limits.membersBesideOldNodesMax
@@ -74,6 +76,7 @@ extension DaemonCore {
         var tags: MeshTags = MeshTags(configuration)
         tags.addressTerm = virtualAddress.term
         tags.announcedSubnets = announcer.offer
+        tags.addressClaim = announcer.claim
         stepGossip(.updateTags(tags.tags), at: now)
     }
 

@@ -212,6 +212,7 @@ package struct DaemonCore: Sendable {
             }
             if case .shutdown = input { isDeparting = true }
         case .subnets(let subnets): announcer.subnets = subnets
+        case .secondaryAddresses(let addresses): onSecondaryAddresses(addresses)
         case .usage(let reports): stepControl(.measured(PodUsage(reports)), at: now)
         case .signed(let ticket, let answer): stepControl(.signed(ticket, answer), at: now)
         case .webhookAnswered(let number, let uid, let answer):

@@ -5,6 +5,7 @@ package import Control
 package import Gossip
 package import Kubelet
 package import Raft
+package import Services
 package import Store
 
 /// What happened to one machine. Its size is that of its largest case that is not `indirect`, and
@@ -59,6 +60,7 @@ package enum DaemonInput: Sendable {
     indirect case kubelet(KubeletInput)
     /// The subnets in which this machine can announce LoadBalancer addresses.
     case subnets([IPv4Network])
+    case secondaryAddresses([SecondaryAddress])
     /// The answer to `.measureUsage`: what the machines told in time.
     case usage([UsageReport])
     /// The answer to `.sign`.

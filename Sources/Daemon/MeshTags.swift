@@ -13,12 +13,14 @@ struct MeshTags {
     var addressTerm: UInt64?
     /// See ``AddressAnnouncer/offer``.
     var announcedSubnets: [IPv4Network] = []
+    var addressClaim: AddressClaim?
 
     private static let apiKey = "api"
     private static let raftKey = "raft"
     private static let fencingKey = "lease"
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
+    private static let claimKey: String = "held"
 
     init(_ configuration: DaemonConfiguration) {
         api = configuration.apiPort
@@ -35,6 +37,7 @@ struct MeshTags {
         self.raft = raft
         fencingTime = tags[Self.fencingKey].flatMap { Int64($0) }.map(Span.milliseconds)
         addressTerm = tags[Self.addressKey].flatMap { UInt64($0) }
+        addressClaim = tags[Self.claimKey].flatMap(AddressClaim.init(tag:))
         announcedSubnets = (tags[Self.subnetsKey] ?? "").split(separator: ",")
             .compactMap { IPv4Network(String($0)) }
     }
@@ -44,7 +47,8 @@ struct MeshTags {
         tags[GossipMember.largeTablesTag] = "1"
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
-        if !announcedSubnets.isEmpty {
+        if !announcedSubnets.isEmpty, let addressClaim {
+            tags[Self.claimKey] = addressClaim.tag
             tags[Self.subnetsKey] = announcedSubnets.map(\.description).joined(separator: ",")
         }
         return tags

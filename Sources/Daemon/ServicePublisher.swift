@@ -20,6 +20,8 @@ package struct ServicePublisher: Sendable {
     private var waitEnd: Instant?
     /// Rows that are still being read from this node's Store; the rules wait for them.
     var recovery: AssignmentRecovery?
+    /// All that the node has, whether the cluster's settings open them or not.
+    var secondaryAddresses: [SecondaryAddress] = []
 
     init(_ configuration: DaemonConfiguration) {
         zone = DNSZone(
@@ -51,6 +53,12 @@ package struct ServicePublisher: Sendable {
 
     mutating func setSilent(_ isSilent: Bool, node: MachineName) {
         if proxy.setSilent(isSilent, node: node) { isProxyStale = true }
+    }
+
+    mutating func useSecondaryAddresses(_ areOpen: Bool) {
+        let open: [SecondaryAddress] = areOpen ? secondaryAddresses : []
+        if open != proxy.secondaryAddresses { isProxyStale = true }
+        proxy.secondaryAddresses = open
     }
 
     mutating func setTopologyZone(_ zone: String?, ofNode name: String) {

@@ -45,6 +45,7 @@ extension DaemonConfiguration {
         control.dnsPort = machine.dns.port
         control.fencing = fencing
         control.terminatedPodsMax = machine.control.terminatedPods
+        control.nodeMonitorGracePeriod = .seconds(Int64(machine.control.nodeMonitorGraceSeconds))
         self.init(
             name: machine.name, address: machine.address, apiPort: UInt16(machine.api.port),
             meshPort: UInt16(machine.mesh.port), raftPort: UInt16(machine.raft.port),
@@ -58,7 +59,7 @@ extension DaemonConfiguration {
             proxy: ServiceProxy.Configuration(clusterCIDR: pods, serviceCIDR: services),
             clusterDomain: machine.dns.clusterDomain)
         api.version.platform = "linux/\(MachineFacts.hostArchitecture)"
-        proxy.dnsAddress = machine.address
+        proxy.nodeAddress = machine.address
         bridge = machine.network.bridge
         hasMoved = !identity.isCertified(for: machine)
     }

@@ -5,6 +5,7 @@ import HostSystem
 import Kubelet
 import NodeConfiguration
 import Objects
+import Services
 
 /// Tells the cluster what it must know of the machine's network: the ports in use, the subnets, and
 /// the WireGuard key.
@@ -13,6 +14,7 @@ actor NetworkWatch {
     private let shell: DaemonShell
     private var ports: [TransportPort]?
     private var subnets: [IPv4Network] = []
+    private var secondaryAddresses: [SecondaryAddress] = []
     private var isKeyReported: Bool = false
 
     private static let period: Duration = .seconds(5)
@@ -29,6 +31,7 @@ actor NetworkWatch {
     func report() async {
         await reportEncryption()
         await reportPorts()
+        await reportSecondaryAddresses()
         let interfaces: [HostInterface] = HostInterface.all
         shell.arp.update(interfaces)
         // Without its rules, a node would drop what it attracts.
@@ -49,6 +52,22 @@ actor NetworkWatch {
         }
         shell.deliver(.kubelet(.nodeAnnotation(Node.wireGuardAnnotation, endpoint?.description)))
         isKeyReported = true
+    }
+
+    private func reportSecondaryAddresses() async {
+        let excluded: [IPv4Network] = [
+            "\(configuration.address)/32", "127.0.0.0/8", configuration.network.podCIDR,
+        ].compactMap { IPv4Network($0) }
+        let found: [SecondaryAddress]? = try? await onBlockingThread {
+            HostInterface.addresses.sorted().compactMap { address -> SecondaryAddress? in
+                if excluded.contains(where: { $0.contains(address) }) { return nil }
+                let ports: [TransportPort] = ListeningPorts(address: address).read()
+                return SecondaryAddress(address, busyPorts: Set(ports.map(\.description)))
+            }
+        }
+        guard let found, found != secondaryAddresses else { return }
+        secondaryAddresses = found
+        shell.deliver(.secondaryAddresses(found))
     }
 
     private func reportPorts() async {

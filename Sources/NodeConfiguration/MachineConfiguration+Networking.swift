@@ -70,6 +70,7 @@ extension MachineConfiguration {
     mutating func readLoadBalancer(_ reader: ConfigurationReader) throws(ConfigurationError) {
         try reader.section("loadBalancer") { section throws(ConfigurationError) in
             loadBalancer.isEnabled = try section.bool("enabled")
+            loadBalancer.usesAllNodeAddresses = try section.bool("allNodeAddresses")
             loadBalancer.addresses = try section.strings("addresses")
             let pool: AddressPool? = AddressPool(loadBalancer.addresses)
             try section.check(

@@ -98,12 +98,15 @@ extension MachineConfiguration {
             control.defaultTolerationSeconds = seconds < 0 ? nil : seconds
             control.terminatedPods = try section.integer(
                 "terminatedPods", or: control.terminatedPods, in: 0...10_000_000)
+            control.nodeMonitorGraceSeconds = try section.integer(
+                "nodeMonitorGraceSeconds", or: control.nodeMonitorGraceSeconds, in: 0...3_600)
             control.isRespreadEnabled = try section.bool("respread")
         }
         try readFencing(reader)
         try readAudit(reader)
         try readBackup(reader)
         try readLoadBalancer(reader)
+        try readTraefik(reader)
         try reader.section("addons") { section throws(ConfigurationError) in
             addOns.directory = try section.path("directory", or: addOns.directory)
             addOns.isTraefikEnabled = try section.bool("traefik")

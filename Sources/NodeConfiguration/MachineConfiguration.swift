@@ -135,6 +135,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var isEnabled: Bool?
         /// The entries of the address pool.
         package var addresses: [String] = []
+        package var usesAllNodeAddresses: Bool?
     }
 
     package struct AddOns: Sendable, Equatable {
@@ -142,6 +143,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var directory: String = ""
         /// Applies to the whole cluster; nil leaves it to other nodes.
         package var isTraefikEnabled: Bool?
+        var traefikSettings: [ClusterSettings.Field: String] = [:]
     }
 
     package struct Storage: Sendable, Equatable {
@@ -214,6 +216,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var defaultTolerationSeconds: Int?
         /// How many Pods that have ended stay (`terminated-pod-gc-threshold`); 0 for all.
         package var terminatedPods = 12_500
+        package var nodeMonitorGraceSeconds: Int = 50
         /// Applies to the whole cluster; nil leaves it to other nodes.
         package var isRespreadEnabled: Bool?
     }

@@ -17,6 +17,13 @@ package struct ClusterSettings: KubernetesObject {
         /// Separated by commas.
         case pool = "loadBalancer.addresses"
         case traefik = "addons.traefik"
+        case allNodeAddresses = "loadBalancer.allNodeAddresses"
+        case traefikImage = "traefik.image"
+        /// One a line.
+        case traefikArguments = "traefik.arguments"
+        /// Entries such as `dns=53/UDP`, separated by commas.
+        case traefikPorts = "traefik.ports"
+        case traefikClientIP = "traefik.preserveClientIP"
         case respread = "control.respread"
         /// The fields that are true unless they are set, separated by commas.
         case enabledByDefault
@@ -38,11 +45,11 @@ package struct ClusterSettings: KubernetesObject {
 
     package var isRespreadEnabled: Bool { self[.respread] != "false" }
 
-    private func isEnabled(_ field: Field) -> Bool {
+    package func isEnabled(_ field: Field) -> Bool {
         self[field].map { $0 == "true" } ?? list(.enabledByDefault).contains(field.rawValue)
     }
 
-    private func list(_ field: Field) -> [String] {
+    package func list(_ field: Field) -> [String] {
         (self[field] ?? "").split(separator: ",").map(String.init)
     }
 }

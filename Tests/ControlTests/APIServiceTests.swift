@@ -16,6 +16,20 @@ import Testing
         }
     }
 
+    @Test(arguments: [label, "app"])
+    func `only the metrics APIService of an older version is deleted`(label: String) {
+        var cluster = ControlHarness.cluster(machines: 1)
+        let name = "v1beta1.metrics.k8s.io"
+        let document: JSON = [
+            "apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService",
+            "metadata": ["name": .string(name), "labels": .object([label: "onstart"])],
+        ]
+        cluster.user { $0.must(.create(.apiServices, document)) }
+        cluster.settle()
+        let isKept = cluster.api[ObjectKey(.apiServices, name: name)]?.object != nil
+        #expect(isKept == (label == "app"))
+    }
+
     /// A cluster with an APIService whose Service is `default/fruits`.
     private func cluster() -> ControlHarness {
         var cluster = ControlHarness.cluster(machines: 1)

@@ -106,7 +106,7 @@ import Testing
         cluster.settle()
         #expect(cluster.spread() == ["machine-1": 3, "machine-3": 3])
         let node = cluster.api[ObjectKey(.nodes, name: "machine-2")].map { Node($0) }
-        #expect(node?.condition("Ready")?.status == "Unknown")
+        #expect(node?.condition("Ready")?.status == "False")
         #expect(node?.condition("Ready")?.reason == "NodeStatusUnknown")
         #expect(node?.taints.map { $0.key + ":" + $0.effect } == [
             "node.kubernetes.io/unreachable:NoSchedule", "node.kubernetes.io/unreachable:NoExecute",
@@ -165,6 +165,8 @@ import Testing
         // The originals on failed machines go later.
         cluster.run(for: .seconds(31))
         #expect(cluster.api.all(.pods).count == 9)
+        // Their Nodes turn Unknown last.
+        cluster.run(for: .seconds(20))
         let count = cluster.writes.count
         cluster.run(for: .minutes(20))
         #expect(cluster.writes.count == count, "a quiet cluster writes")

@@ -119,6 +119,7 @@ struct FakeAPI {
         _ resource: Resource, _ document: JSON
     ) throws(StatusError) -> JSON {
         var document = document
+        document["kind"] = .string(resource.kind)
         let metadata = ObjectMeta(document["metadata"] ?? [:])
         names += 1
         let prefix = metadata.json["generateName"]?.string ?? ""

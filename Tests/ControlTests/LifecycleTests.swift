@@ -70,6 +70,20 @@ import Testing
         #expect(cluster.api[key].map { Node($0).condition("Ready")?.status } == "Unknown")
     }
 
+    @Test(arguments: [(50, "False"), (0, "Unknown")])
+    func `a Node is Unknown no sooner than in Kubernetes`(grace: Int64, first: String) {
+        var configuration = ControlHarness.configuration()
+        configuration.nodeMonitorGracePeriod = .seconds(grace)
+        var cluster = ControlHarness.cluster(configuration: configuration)
+        cluster.fail("machine-1")
+        for (seconds, status) in [(2, first), (45, first), (6, "Unknown")] {
+            cluster.run(for: .seconds(Int64(seconds)))
+            let node = cluster.api[ObjectKey(.nodes, name: "machine-1")].map(Node.init)
+            #expect(node?.condition("Ready")?.status == status)
+            #expect(Set(node?.taints.map(\.key) ?? []) == [WellKnownTaint.unreachable])
+        }
+    }
+
     @Test func aNodeThatIsNotReadyEvictsWithGrace() {
         var cluster = ControlHarness.cluster(machines: 2)
         cluster.user { $0.must(.create(.pods, Self.pod("p", on: "machine-1"))) }

@@ -36,6 +36,32 @@ import Testing
         #expect(harness.messages("PortConflict").isEmpty)
     }
 
+    @Test func `the cleanup finalizer waits for all nodes, and goes with the load balancer`() {
+        var harness = Self.new
+        let keys = ["web", "other"].map(ControlHarness.service)
+        func counts() -> [Int?] {
+            keys.map { harness.api[$0].map { $0["metadata"]?["finalizers"]?.array?.count ?? 0 } }
+        }
+        for key in keys { harness.expose(key.name) }
+        for number in 1...3 {
+            #expect(counts() == [0, 0])
+            harness.annotate(number, Node.versionAnnotation, "0.15.0")
+        }
+        #expect(counts() == [1, 1])
+        harness.write(.delete(keys[0]))
+        harness.write(.patch(keys[1], ["spec": ["type": "ClusterIP"]]))
+        #expect(counts() == [nil, 0])
+    }
+
+    @Test func `a Service with a stale annotation keeps its address against a request`() {
+        var harness = Self.pooled
+        harness.expose("web")
+        let stale: JSON = ["annotations": ["metallb.io/loadBalancerIPs": "198.51.100.1"]]
+        harness.write(.patch(ControlHarness.service("web"), ["metadata": stale]))
+        harness.expose("rival", ["loadBalancerIP": "192.0.2.1"])
+        #expect(["web", "rival"].map { harness.addresses(of: $0) } == [["192.0.2.1"], []])
+    }
+
     @Test func `an upgraded cluster opens no port, and says how to opt in`() {
         var harness = Self.cluster(nil)
         harness.expose("web")

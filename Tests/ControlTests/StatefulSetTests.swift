@@ -309,6 +309,11 @@ import Testing
         Self.retain(["whenDeleted": "Delete", "whenScaled": "Retain"], &cluster)
         #expect(Self.owners(0, cluster)?.map(\.kind) == ["StorageClass"])
         #expect(cluster.events("ConflictingController").count == 1)
+        var owner = other
+        owner["controller"] = false
+        cluster.user { $0.must(.patch(Self.claim(0), ["metadata": ["ownerReferences": [owner]]])) }
+        Self.retain(["whenDeleted": "Delete", "whenScaled": "Delete"], &cluster)
+        #expect(Self.owners(0, cluster)?.map(\.kind) == ["StorageClass", "StatefulSet"])
     }
 
     @Test func eachPodHasItsOwnClaims() {

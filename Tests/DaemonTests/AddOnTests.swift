@@ -82,7 +82,7 @@ import Testing
         chart["apiVersion"] = "helm.cattle.io/v1"
         chart["kind"] = "HelmChartConfig"
         try put(cluster.file("f.yaml", chart))
-        #expect(try cluster.events().joined().contains("addons.traefik to false, and use \"helm"))
+        #expect(try cluster.events().joined().contains("set traefik.image, traefik.arguments"))
     }
 
     @Test mutating func `a file with an error deletes nothing, and Events say why`() throws {

@@ -9,6 +9,8 @@ import Testing
     private let names = ["a", "b", "c"].compactMap { MachineName($0) }
     private let subnets = [IPv4Network("192.0.2.0/24")].compactMap { $0 }
     private let addresses = (1...30).map { IPv4Address(number: 0xC000_0200 + $0) }
+    private var now = Instant.zero
+    private var held: [[IPv4Address]] = [[], [], []]
 
     private func announcer(_ index: Int, nodes: Set<MachineName>? = nil) throws -> AddressAnnouncer
     {
@@ -37,6 +39,40 @@ import Testing
         }
         #expect(after.joined().sorted() == addresses)
         #expect(Set(before[0]).isSubset(of: after[0]) && Set(before[1]).isSubset(of: after[1]))
+    }
+
+    /// Lets the nodes of each side gossip for a minute, and returns what each holds then.
+    private mutating func settle(_ all: inout [AddressAnnouncer], sides: [Int]) -> [[IPv4Address]] {
+        for _ in 0..<60 {
+            now = now + .seconds(1)
+            let told = all
+            for own in all.indices {
+                for peer in all.indices where peer != own {
+                    all[own].note(
+                        names[peer], sides[peer] == sides[own] ? .alive : .failed, offer: subnets,
+                        claim: told[peer].claim.flatMap { AddressClaim(tag: $0.tag) }, at: now)
+                }
+                held[own] = all[own].review(at: now).announcement ?? held[own]
+            }
+        }
+        return held
+    }
+
+    @Test mutating func `addresses stay when a node returns, and when their daemon restarts`()
+        throws
+    {
+        var all = try names.indices.map { try announcer($0) }
+        #expect(settle(&all, sides: [0, 0, 0]).allSatisfy { !$0.isEmpty })
+        let apart = settle(&all, sides: [0, 0, 1])
+        #expect(apart[2] == addresses)
+        #expect(settle(&all, sides: [0, 0, 0]) == [apart[0], apart[1], []])
+        for own in all.indices {
+            var restarted = try announcer(own)
+            for peer in all.indices where peer != own {
+                restarted.note(names[peer], .alive, offer: subnets, claim: all[peer].claim, at: now)
+            }
+            #expect(restarted.review(at: now).announcement ?? [] == held[own])
+        }
     }
 
     @Test func `the Local policy picks a node with an endpoint`() throws {

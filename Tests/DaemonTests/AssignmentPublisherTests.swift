@@ -321,18 +321,34 @@ import Testing
     }
 
     @Test(
-        "a label leaves a Service to another proxy, and DNS as it is",
+        "only service-proxy-name leaves a Service to another proxy, and DNS as it is",
         arguments: ["service-proxy-name", "headless"])
     func otherProxy(_ label: String) {
         var publisher = AssignmentPublisher()
         var (key, document) = Self.service("s", ["clusterIP": "10.96.0.10"])
         document["metadata"]?["labels"] = .object(["service.kubernetes.io/\(label)": ""])
-        let value = ServiceAssignment(clusterIP: "10.96.0.10", isProxied: false)
+        let value = ServiceAssignment(clusterIP: "10.96.0.10", isProxied: label == "headless")
         let rows = publisher.update(key, document, revision: 5)
         #expect(rows == [row(.service("default", "s"), 5, .service(value))])
     }
 
     // MARK: Endpoints written by hand
+
+    @Test(arguments: [("10.96.0.10", 0), ("None", 1)])
+    func `a slice with the headless label serves only DNS`(address: String, count: Int) {
+        var publisher = AssignmentPublisher()
+        let (key, document) = Self.service("s", ["clusterIP": .string(address)])
+        _ = publisher.update(key, document, revision: 1)
+        let labels: JSON = ["kubernetes.io/service-name": "s", "service.kubernetes.io/headless": ""]
+        let rows = publisher.update(
+            ObjectKey(.endpointSlices, namespace: "default", name: "s"),
+            [
+                "metadata": ["labels": labels], "addressType": "IPv4",
+                "endpoints": [["addresses": ["192.0.2.1"]]],
+            ], revision: 2)
+        #expect(rows.map { $0.service?.manualEndpoints.count } == [count])
+        #expect(rows.map(publisher.omittedEndpoints) == [0])
+    }
 
     private static func slice(
         _ name: String, of service: String = "kubernetes", _ members: JSON

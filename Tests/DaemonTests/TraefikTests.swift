@@ -53,6 +53,27 @@ import Testing
         #expect(try cluster.events() == [])
     }
 
+    @Test mutating func `it takes an image, arguments, ports and a Secret's variables`() throws {
+        cluster.start(
+            "a",
+            [
+                .traefik: "true", .traefikImage: "own", .traefikArguments: "--a=1,2\n--b",
+                .traefikPorts: "web=81/TCP,dns=53/UDP",
+            ])
+        let container = try pod()["containers"]?[0]
+        let arguments = (container?["args"]).strings
+        #expect(container?["image"] == "own" && arguments.suffix(2) == ["--a=1,2", "--b"])
+        #expect(arguments.contains("--entryPoints.dns.address=:10001/udp"))
+        let service = try cluster.get("/api/v1/namespaces/kube-system/services/traefik")?["spec"]
+        #expect(service?["ports"]?.array?.map { $0["port"] } == [81, 443, 53])
+        #expect(service?["externalTrafficPolicy"] == "Cluster")
+        let before = try cluster.get(Self.deployment)?["spec"]
+        try cluster.create(
+            "/api/v1/namespaces/kube-system/secrets", ["metadata": ["name": "traefik-environment"]])
+        try cluster.run()
+        #expect(try cluster.get(Self.deployment)?["spec"] != before)
+    }
+
     @Test mutating func `the replicas are spread when a second node joins`() throws {
         cluster.start("a", [.traefik: "true"])
         try cluster.run()

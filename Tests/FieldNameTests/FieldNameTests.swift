@@ -11,6 +11,7 @@ import Testing
         (nil, "resource names", "cpu memory storage ephemeral-storage"),
         (nil, "patch directives", "$patch $deleteFromPrimitiveList/finalizers"),
         ("StatusReport", "patch directive", "$setElementOrder/conditions"),
+        ("StatefulSetController", "patch directive", "$setElementOrder/ownerReferences"),
         ("QuotaUsage", "quota names", "services.nodeports services.loadbalancers requests.storage"),
         ("APIServiceController", "condition type", "Available"),
         ("DefinitionController", "condition type", "Established"),

@@ -62,7 +62,7 @@ extension JourneyTests {
 
         @Test(.needsTraefik) func `an Ingress works with no setting`() async throws {
             try await cluster.applyExample("ingress")
-            try await cluster.onHost("kubectl -n kube-system rollout status deployment/traefik")
+            try await cluster.onHost("kubectl -n kube-system rollout status daemonset/traefik")
             try await cluster.fetch(
                 "--header", "Host: hello.example.com", cluster.address(of: "machine-1"),
                 expecting: "hello-")

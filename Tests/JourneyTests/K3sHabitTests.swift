@@ -12,7 +12,9 @@ extension JourneyTests {
             try await cluster.shell("machine-2", "ip address replace \(network).60/32 dev lo")
         }
 
-        private func startPod(_ name: String, image: String = "busybox", _ place: String)
+        private func startPod(
+            _ name: String, image: String = "busybox", _ place: String, container: String = ""
+        )
             async throws
         {
             try await cluster.apply(
@@ -20,7 +22,8 @@ extension JourneyTests {
                 apiVersion: v1
                 kind: Pod
                 metadata: {name: \(name), labels: {app: \(name)}}
-                spec: {\(place), containers: [{name: a, image: "\(image)", command: [sleep, 1h]}]}
+                spec: {\(place), terminationGracePeriodSeconds: 1,
+                  containers: [{name: a, image: "\(image)", command: [sleep, 1h], \(container)}]}
                 """)
             try await cluster.onHost(
                 "kubectl wait --for condition=Ready pod/\(name) --timeout 120s || ! kubectl events")
@@ -75,6 +78,93 @@ extension JourneyTests {
                 "kubectl exec resolver -- sh -ec 'for _ in $(seq 18); do \(query); done'")
         }
 
+        @Test func `a device plugin serves Pods, also after a restart of the daemon`() async throws
+        {
+            try await cluster.shell(
+                "machine-2",
+                "setsid --fork /usr/bin/python3 '\(cluster.root)/Tests/JourneyTests/Clients/"
+                    + "device_plugin.py' </dev/null >/var/log/device-plugin.log 2>&1")
+            for name in ["before", "after"] {
+                if name == "after" {
+                    try await cluster.shell(
+                        "machine-2", "while pkill -f '^podmesh run'; do sleep 0.2; done; podmesh up"
+                    )
+                }
+                try await startPod(
+                    name, "restartPolicy: Never",
+                    container: "resources: {limits: {example.com/stick: 1}}")
+                try await cluster.onHost(
+                    """
+                    kubectl exec \(name) -- sh -ec 'test "$STICK $(cat /prepared)" = "good good"
+                        head -c 1 /dev/stick'
+                    kubectl delete pod \(name)
+                    """)
+            }
+        }
+
+        @Test func `volumes are at the kubelet's paths, and their data outlives them`() async throws
+        {
+            try await cluster.apply(
+                """
+                apiVersion: v1
+                kind: PersistentVolumeClaim
+                metadata: {name: data}
+                spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+                """)
+            try await startPod(
+                "saved",
+                "nodeSelector: {kubernetes.io/hostname: machine-1}, volumes: "
+                    + "[{name: e, emptyDir: {}}, "
+                    + "{name: d, persistentVolumeClaim: {claimName: data}}]",
+                container: "volumeMounts: [{name: e, mountPath: /e}, {name: d, mountPath: /d}]")
+            let pod = try await cluster.onHost(
+                """
+                kubectl exec saved -- touch /e/file /d/file
+                kubectl get pod saved --output 'jsonpath=/var/lib/kubelet/pods/{.metadata.uid}'
+                """
+            ).trimmed
+            try await cluster.shell("machine-1", "cd \(pod)/volumes; ls */e/file */pvc-*/file")
+            try await cluster.onHost("kubectl delete pod saved")
+            try await cluster.shell(
+                "machine-1", "ls /var/lib/podmesh/volumes/*/file; test ! -e \(pod)")
+        }
+
+        @Test func `monitoring charts find their series, and no APIService in their way`()
+            async throws
+        {
+            try await startPod("measured", "nodeName: machine-1")
+            try await cluster.onHost(
+                """
+                for name in pod_start runtime_operations pleg_relist cgroup_manager; do
+                    kubectl get --raw /api/v1/nodes/machine-1/proxy/metrics |
+                        grep "^kubelet_${name}_duration_seconds_count.* [1-9]"
+                done
+                kubectl get apiservice v1beta1.metrics.k8s.io 2>&1 | grep NotFound
+                """)
+            try await cluster.waitUntil("kubectl top node machine-1")
+        }
+
+        @Test func `containerd takes extra settings, and survives bad ones`() async throws {
+            let handler = #"plugins."io.containerd.grpc.v1.cri".containerd.runtimes.extra"#
+            try await cluster.apply(
+                "---\n{apiVersion: node.k8s.io/v1, kind: RuntimeClass, "
+                    + "metadata: {name: x}, handler: extra}"
+            )
+            for type in [#""io.containerd.runc.v2""#, "[1]"] {
+                try await cluster.shell(
+                    "machine-2",
+                    "echo 'version = 2\n[\(handler)]\nruntime_type = \(type)' "
+                        + ">/etc/podmesh/containerd.toml"
+                )
+                try await restartRuntime(
+                    withRegistries:
+                        #"mirrors: {docker.io: {endpoint: ["http://\#(network).1:5000"]}}"#)
+            }
+            try await cluster.administer(
+                "machine-2", "podmesh validate", failingWith: "containerd.toml")
+            try await startPod("extra", "nodeName: machine-2, runtimeClassName: x")
+        }
+
         /// The cluster's registry once more, on machine-2 and only for clients with a certificate.
         private func startSecureRegistry() async throws {
             try await cluster.administer(
@@ -101,6 +191,7 @@ extension JourneyTests {
                 echo '\(text)' >/etc/podmesh/registries.yaml
                 while pkill --full '^containerd --config /run/podmesh'; do sleep 0.2; done
                 setsid --fork podmesh containerd </dev/null >>/var/log/podmesh-containerd.log 2>&1
+                until pgrep --full '^containerd --config /run/podmesh.*toml$'; do sleep 0.2; done
                 """)
         }
 

@@ -70,24 +70,122 @@ extension JourneyTests {
             for node in nodes { try await fetchIngress(at: node) }
         }
 
+        @Test func `a second address serves too, unless the host listens or it is off`()
+            async throws
+        {
+            try await deployIngress()
+            let (free, busy) = ("\(cluster.networks[0]).70", "\(cluster.networks[0]).71")
+            try await cluster.shell(
+                "machine-1",
+                """
+                ip address add \(busy)/32 dev lo
+                busybox httpd -p \(busy):80 -h /etc/podmesh
+                ip address add \(free)/32 dev lo
+                """)
+            try await fetchIngress(at: free)
+            try await cluster.fetch("\(busy)/config.yaml", expecting: "machine-1")
+            try await cluster.kubectl(
+                "patch", "configmap", "podmesh-settings", "--namespace", "kube-system", "--patch",
+                #"{"data": {"loadBalancer.allNodeAddresses": "false"}}"#)
+            try await cluster.waitUntil("! curl --noproxy '*' \(free)")
+        }
+
+        /// Traefik's, without their schemas.
+        private func createCRDs() async throws {
+            for kind in [
+                "IngressRoute", "IngressRouteTCP", "IngressRouteUDP", "Middleware", "MiddlewareTCP",
+                "ServersTransport", "ServersTransportTCP", "TLSOption", "TLSStore",
+                "TraefikService",
+            ] {
+                try await cluster.apply(
+                    """
+                    apiVersion: apiextensions.k8s.io/v1
+                    kind: CustomResourceDefinition
+                    metadata: {name: \(kind.lowercased())s.traefik.io}
+                    spec:
+                      group: traefik.io
+                      scope: Namespaced
+                      names: {kind: \(kind), plural: \(kind.lowercased())s}
+                      versions: [{name: v1alpha1, served: true, storage: true, schema: {
+                        openAPIV3Schema: {type: object,
+                          x-kubernetes-preserve-unknown-fields: true}}}]
+                    """)
+            }
+        }
+
+        @Test func `a Middleware and an IngressRoute work, and see the client's address`()
+            async throws
+        {
+            try await deployIngress()
+            let annotation = "traefik.ingress.kubernetes.io/router.middlewares"
+            try await cluster.kubectl(
+                "annotate", "ingress/hello", "\(annotation)=default-host@kubernetescrd")
+            try await cluster.waitForEvent("MiddlewareNotFound", saying: "install its CRDs")
+            try await cluster.configure("machine-2", adding: "traefik: {ports: {extra: 8080}}")
+            try await createCRDs()
+            try await cluster.apply(
+                """
+                apiVersion: traefik.io/v1alpha1
+                kind: Middleware
+                metadata: {name: host}
+                spec: {ipAllowList: {sourceRange: [\(cluster.networks[0]).1]}}
+                ---
+                apiVersion: traefik.io/v1alpha1
+                kind: IngressRoute
+                metadata: {name: route}
+                spec:
+                  entryPoints: [extra]
+                  routes: [{match: Path(`/`), kind: Rule, services: [{name: hello, port: 80}]}]
+                """)
+            for node in cluster.names.map(cluster.address) {
+                try await cluster.waitUntil(
+                    "curl --max-time 1 --noproxy '*' \(node):8080 | grep hello-")
+                try await fetchIngress(at: node)
+            }
+        }
+
+        @Test func `a request outlasts a lost SYN`() async throws {
+            try await deployIngress()
+            let node = cluster.address(of: "machine-1")
+            try await fetchIngress(at: node)
+            // The second request goes to the other backend. busybox closes each connection.
+            try await cluster.shell(
+                "machine-1",
+                """
+                nft 'table ip lossy { chain c { type filter hook forward priority 0;
+                    tcp dport 8080 tcp flags == syn numgen inc mod 2 == 0 counter drop; }; }'
+                """)
+            try await cluster.onHost(
+                "curl --fail --fail-early --noproxy '*' --header Host:hello.example.com "
+                    + "\(node) \(node)"
+            )
+            try await cluster.shell(
+                "machine-1", "nft list table lossy | grep 'packets [1-9]'; nft delete table lossy")
+        }
+
         @Test func `an address of the pool outlives its holder, and a partition`() async throws {
             try await deployIngress()
             try await setPool()
-            let address = try await cluster.addresses(of: "ingress/hello", count: 1)[0]
+            try await cluster.waitUntil("kubectl -n kube-system rollout status deployment/traefik")
+            let address = "\(cluster.networks[0]).50"
+            try await cluster.waitUntil("kubectl get ingress hello | grep ' \(address) '")
             try await fetchIngress(at: address)
             let holder = try await cluster.holder(of: address)
             try await cluster.perform("kill", holder)
             try await fetchIngress(at: address)
-            #expect(try await cluster.holder(of: address) != holder)
+            let successor = try await cluster.holder(of: address)
+            #expect(successor != holder)
             try await cluster.settle()
+            try await cluster.perform("ingress")
+            #expect(try await cluster.holder(of: address) == successor)
 
-            try await cluster.perform("partition", try await cluster.holder(of: address))
+            try await cluster.perform("partition", successor)
             try await eventually("both sides announce") {
                 try await cluster.announcers(of: address).count == 2
             }
             try await cluster.perform("heal")
             try await cluster.waitUntilAllReady()
-            #expect(try await cluster.holder(of: address) == holder)
+            #expect(try await cluster.holder(of: address) != successor)
             try await fetchIngress(at: address)
         }
 

@@ -10,6 +10,9 @@ import Testing
         ("node: {taints: ['a=b:NoExecute', 'a:NoExecute']}", "a:NoExecute twice"),
         ("node: {externalAddress: a.example}", "must be an IPv4 address"),
         ("api: {tlsSANs: ['a.example:6443']}", "no DNS name or IPv4 address"),
+        ("traefik: {arguments: [log.level=DEBUG]}", "of the form --NAME"),
+        ("traefik: {ports: {dns: 53/ICMP}}", "such as 5432 or 53/UDP"),
+        ("traefik: {ports: {'a,b': 1}}", "needs another name"),
     ])
     func `a mistake is rejected before the node registers`(line: String, message: String) throws {
         let error = try #require(throws: ConfigurationError.self) {

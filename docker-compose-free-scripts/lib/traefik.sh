@@ -2,16 +2,16 @@
 # The image of the Traefik add-on, for clusters without a registry. Sourced after common.sh and
 # oci.sh.
 
-# The tag must be that of Traefik.image.
-traefik_version=3.7.1
-traefik_package=traefik=$traefik_version=h1266ff2_0
+# The version must be that of TraefikOptions. conda-forge's older patch release stands in for it.
+traefik_version=3.7.9
+traefik_package=traefik=3.7.1=h1266ff2_0
 
 # make_traefik: packs conda-forge's build as $images/traefik.tar, unless that is there.
 make_traefik() {
-    [ ! -e "$images/traefik.tar" ] || ! grep --quiet --no-messages "$traefik_package" \
-        "$images/traefik.source" || return 0
+    [ ! -e "$images/traefik.tar" ] || ! grep --quiet --no-messages \
+        "$traefik_package $traefik_version" "$images/traefik.source" || return 0
     has_conda || fail "Traefik comes from conda-forge, which needs micromamba and amd64"
-    say "fetching Traefik $traefik_version (85 MiB)"
+    say "fetching $traefik_package (85 MiB)"
     tree=$images/tree
     remove_tree "$tree"
     conda_program "$traefik_package" "$tree/usr/local/bin"
@@ -22,5 +22,5 @@ make_traefik() {
     pack_image "docker.io/library/traefik:v$traefik_version" "$tree" \
         '"Env": ["PATH=/usr/local/bin"], "Cmd": ["traefik"]'
     remove_tree "$tree"
-    echo "$traefik_package" >"$images/traefik.source"
+    echo "$traefik_package $traefik_version" >"$images/traefik.source"
 }

@@ -90,10 +90,15 @@ export const NODE_STATES = {
   unknown: state("idle", "?", "State unknown"),
 };
 
+export function isUnreachable(node) {
+  const ready = condition(node, "Ready");
+  return ready?.status === "Unknown" || ready?.reason === "NodeStatusUnknown";
+}
+
 function nodeState(node, member) {
   const ready = condition(node, "Ready")?.status;
   if (member?.status === "failed") return NODE_STATES.failed;
-  if (ready === "Unknown" && member?.status !== "alive") return NODE_STATES.failed;
+  if (isUnreachable(node) && member?.status !== "alive") return NODE_STATES.failed;
   if (member?.status === "suspect") return NODE_STATES.suspected;
   if (member?.status === "left") return NODE_STATES.stopped;
   if (!node) return NODE_STATES.unknown;

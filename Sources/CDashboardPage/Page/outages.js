@@ -1,7 +1,7 @@
 // Works out the outages of nodes, and what the cluster did about each. Every time in here was
 // written by a node, or is the arrival of a watch event; none is computed from a timeout.
 
-import { condition } from "./cluster.js";
+import { condition, isUnreachable } from "./cluster.js";
 import { containerStatuses, controllerOf, replacedName } from "./pods.js";
 
 const OUTAGES_MAX = 20;
@@ -148,7 +148,7 @@ export class OutageLog {
   #onNode(object, isLive) {
     const node = object.metadata.name;
     const ready = condition(object, "Ready");
-    const status = ready?.status === "Unknown" ? "failed" : "alive";
+    const status = isUnreachable(object) ? "failed" : "alive";
     const last = this.#conditions.findLast((change) => change.node === node)?.status ?? "alive";
     if (status === last || !ready?.lastTransitionTime) return;
     const change = { node, status, time: this.#time(ready.lastTransitionTime, isLive) };

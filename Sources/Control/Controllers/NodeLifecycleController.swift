@@ -92,6 +92,7 @@ package enum NodeLifecycleController: Controller {
         let since = Node(record.json).condition("Ready")?.transitionTime
         guard node.ready != "Unknown" else {
             let age = since.map { max($0 - context.wall, context.wall - $0) } ?? podsDelay
+            confirmOutage(of: record, after: age, context, &result)
             guard age >= podsDelay else { return result.requeue(after: podsDelay - age) }
             result.events += state.pods(onNode: node.name).compactMap {
                 state.waitingEvent(for: $0, component: component)
@@ -108,10 +109,13 @@ package enum NodeLifecycleController: Controller {
         let before = list.json
         for type in ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"] {
             let isNew = list[type] == nil
-            let reason = isNew ? "NodeStatusNeverUpdated" : "NodeStatusUnknown"
+            let reason = isNew ? "NodeStatusNeverUpdated" : Node.unreachableReason
             let message =
                 isNew ? "Kubelet never posted node status." : "Kubelet stopped posting node status."
-            list.set(type, "Unknown", reason: reason, message: message)
+            let mayBeBlip: Bool =
+                type == "Ready" && node.ready == "True"
+                && context.configuration.nodeMonitorGracePeriod > .zero
+            list.set(type, mayBeBlip ? "False" : "Unknown", reason: reason, message: message)
         }
         guard list.json != before else { return }
         result.propose(
@@ -123,6 +127,22 @@ package enum NodeLifecycleController: Controller {
                 component: component))
         markPods(of: node, in: state, context, &result)
         result.requeue(after: podsDelay)
+    }
+
+    /// Controllers such as Longhorn's sit out a short `Ready=False`, but take `Unknown` for an
+    /// outage that has lasted as long as Kubernetes would have waited.
+    private static func confirmOutage(
+        of record: ObjectRecord, after age: Span, _ context: ControlContext,
+        _ result: inout Reconciliation
+    ) {
+        guard Node(record.json).condition("Ready")?.status == "False" else { return }
+        let wait: Span = context.configuration.nodeMonitorGracePeriod - age
+        guard wait <= .zero else { return result.requeue(after: wait) }
+        let patch: JSON = [
+            "metadata": ["resourceVersion": .string(record.metadata.resourceVersion)],
+            "status": ["conditions": [["type": "Ready", "status": "Unknown"]]],
+        ]
+        result.propose(.patch(record.key, patch, subresource: "status"), why: "the outage lasts")
     }
 
     /// Says that the Pods that stay on a lost machine are not ready (`MarkPodsNotReady`). Their

@@ -207,8 +207,15 @@ extension StatefulIdentity {
             ["$patch": "delete", "uid": .string(reference.uid)]
         }
         let references = deletions + wanted.map(\.json)
+        var changes: JSON = ["ownerReferences": .array(references)]
+        if !wanted.isEmpty {
+            // Kubernetes appends its reference, and a patch would put it first.
+            let order: [OwnerReference] = claim.owners.filter { !ours.contains($0) } + wanted
+            changes["$setElementOrder/ownerReferences"] =
+                .array(order.map { ["uid": .string($0.uid)] })
+        }
         result.propose(
-            .patchMetadata(claim.key, uid: claim.uid, ["ownerReferences": .array(references)]),
+            .patchMetadata(claim.key, uid: claim.uid, changes),
             why: "the retention policy says with whom it goes")
     }
 

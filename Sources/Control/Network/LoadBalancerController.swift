@@ -6,6 +6,7 @@ import Objects
 /// address or port.
 enum LoadBalancerController: Controller {
     private static let component: String = "podmesh-load-balancer"
+    private static let finalizer: String = "service.kubernetes.io/load-balancer-cleanup"
     /// How long another controller may take before a Service is told that nobody serves it.
     private static let patience: Span = .seconds(10)
 
@@ -36,7 +37,8 @@ enum LoadBalancerController: Controller {
         let ours: [ExposedService] =
             settings.isLoadBalancerEnabled ? services.filter(\.wantsLoadBalancer) : []
         var result: Reconciliation = Reconciliation()
-        for (service, placement) in zip(ours, place(ours, among: services, settings, in: state)) {
+        for (service, placement) in zip(ours, place(ours, among: services, settings, in: state))
+        where !setFinalizer(!service.isBeingDeleted, of: service, in: state, &result) {
             write(placement, to: service, in: state, context, &result)
         }
         for service in services where !settings.isLoadBalancerEnabled || !service.wantsLoadBalancer
@@ -48,6 +50,28 @@ enum LoadBalancerController: Controller {
             result.requeue(after: .zero)
         }
         return result
+    }
+
+    /// Returns whether that takes a write. The finalizer is added only beside this controller's
+    /// condition, by which it is later told from a cloud provider's.
+    private static func setFinalizer(
+        _ isWanted: Bool, of service: ExposedService, in state: ClusterState,
+        _ result: inout Reconciliation
+    ) -> Bool {
+        guard service.metadata.finalizers.contains(finalizer) != isWanted,
+            let record = state.record(service.key)
+        else { return false }
+        guard isWanted else {
+            result.propose(
+                .removeFinalizer(finalizer, from: record.key, uid: record.uid),
+                why: "it is no longer served")
+            return true
+        }
+        // An older leader would never remove it.
+        guard service.isManaged, state.sortedNodes.allSatisfy({ $0.version != nil })
+        else { return false }
+        result.propose(.addFinalizer(finalizer, to: record), why: "it is served")
+        return true
     }
 
     /// Those that have an address come first, and then the older ones.
@@ -80,7 +104,7 @@ enum LoadBalancerController: Controller {
             return ours.map { allocator.place($0) }
         }
         var allocator: NodePortAllocator = NodePortAllocator(
-            services: services, nodes: nodes, in: state)
+            services: services, nodes: nodes, settings, in: state)
         return ours.map { allocator.place($0) }
     }
 
@@ -116,6 +140,7 @@ enum LoadBalancerController: Controller {
     ) {
         guard let record = state.record(service.key) else { return }
         if service.isManaged {
+            if setFinalizer(false, of: service, in: state, &result) { return }
             var status: JSON = record.status
             var conditions: ConditionList = ConditionList(status["conditions"], now: context.wall)
             conditions.remove(ExposedService.conditionType)

@@ -15,11 +15,16 @@ struct NodePortAllocator {
 
     private let state: ClusterState
     private let hosts: [Host]
+    private let usesAllAddresses: Bool
     /// Who has a port on all nodes, in words.
     private var owners: [TransportPort: String] = [:]
 
     /// - Parameter services: all exposed Services.
-    init(services: [ExposedService], nodes: [Node], in state: ClusterState) {
+    init(
+        services: [ExposedService], nodes: [Node], _ settings: ClusterSettings,
+        in state: ClusterState
+    ) {
+        usesAllAddresses = settings.isEnabled(.allNodeAddresses)
         self.state = state
         hosts = nodes.compactMap { node in
             guard node.isReady, !node.isExcludedFromLoadBalancers,
@@ -79,7 +84,8 @@ struct NodePortAllocator {
         let taken: TakenPorts = state.ledger(host.name).hostPorts
         for port in service.ports {
             let wanted: PodRecord.HostPort = PodRecord.HostPort(
-                address: host.address.description, port: Int64(port.number),
+                address: usesAllAddresses ? PodRecord.HostPort.anywhere : "\(host.address)",
+                port: Int64(port.number),
                 transport: port.transport)
             guard taken.clash(with: wanted) || host.listening.contains(port) else { continue }
             let user: String = taken.clash(with: wanted) ? "a Pod's hostPort" : "a host process"

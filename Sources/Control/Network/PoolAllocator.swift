@@ -28,6 +28,12 @@ struct PoolAllocator {
             let requested: String? = service.requestedAddress
             keep(service.addresses.first { requested ?? "\($0)" == "\($0)" }, for: service)
         }
+        // An annotation may be left over from another load balancer, and must not cost the address.
+        for service in ours where kept[service.key] == nil && service.requestAnnotation != nil {
+            if !isAvailable(service.requestedAddress.flatMap { IPv4Address($0) }, to: service) {
+                keep(service.addresses.first, for: service)
+            }
+        }
         // Only now, so that they renumber no Service that is served.
         for service in others {
             reserve(service.externalIPs.compactMap { IPv4Address($0) }, for: service)
@@ -35,9 +41,7 @@ struct PoolAllocator {
         // Before any free address is handed out, so that none takes what another has asked for.
         for service in ours where kept[service.key] == nil {
             keep(service.requestedAddress.flatMap { IPv4Address($0) }, for: service)
-        }
-        // An annotation may be left over from another load balancer, and must not cost the address.
-        for service in ours where kept[service.key] == nil && service.requestAnnotation != nil {
+            guard kept[service.key] == nil, service.requestAnnotation != nil else { continue }
             keep(service.addresses.first, for: service)
         }
     }
@@ -76,9 +80,12 @@ struct PoolAllocator {
         }.first
     }
 
+    private func isAvailable(_ address: IPv4Address?, to service: ExposedService) -> Bool {
+        address.map { pool.contains($0) && rival(of: service, for: $0) == nil } ?? false
+    }
+
     private mutating func keep(_ address: IPv4Address?, for service: ExposedService) {
-        guard let address, pool.contains(address), rival(of: service, for: address) == nil
-        else { return }
+        guard let address, isAvailable(address, to: service) else { return }
         reserve([address], for: service)
         users[address, default: []].append(service)
         kept[service.key] = address

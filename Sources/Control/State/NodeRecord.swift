@@ -10,7 +10,7 @@ package struct NodeRecord: Sendable, Equatable {
     package let isUnschedulable: Bool
     package let allocatable: ResourceVector
     package let podsMax: Int64
-    /// The status of the condition Ready; nil before the kubelet has posted any.
+    /// See ``Node/readiness``; nil before the kubelet has posted any.
     package let ready: String?
     /// It is not ready, but its Pods are better off where they are.
     let hasHostProblem: Bool
@@ -25,6 +25,8 @@ package struct NodeRecord: Sendable, Equatable {
     /// Its daemon has announced a restart, which extends the leases of its Pods.
     let isRestarting: Bool
     let hasWatchdog: Bool
+    /// See ``Node/versionAnnotation``.
+    let version: String?
     /// Where it creates local volumes.
     let localDirectory: String
 
@@ -38,12 +40,13 @@ package struct NodeRecord: Sendable, Equatable {
         taints = node.taints
         isRestarting = node.restartNotice != nil
         hasWatchdog = node.hasWatchdog
+        version = node.metadata.annotations[Node.versionAnnotation]
         localDirectory = LocalProvisioner.directory(of: node)
         isUnschedulable = node.isUnschedulable
         let quantities = node.allocatable
         allocatable = ResourceVector(quantities)
         podsMax = quantities["pods"]?.value ?? Self.podsMaxDefault
-        ready = node.condition("Ready")?.status
+        ready = node.readiness
         hasHostProblem = node.condition("Ready")?.reason == Node.hostProblemReason
         pressureTaints = WellKnownTaint.ofConditions.filter {
             node.condition($0.condition)?.isTrue ?? false

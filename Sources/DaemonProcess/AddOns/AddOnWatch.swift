@@ -35,12 +35,7 @@ struct AddOnWatch {
 
     private init(_ shell: DaemonShell) {
         let configuration: MachineConfiguration = shell.configuration
-        let pool: [String] = configuration.loadBalancer.addresses
-        var fields: [ClusterSettings.Field: String] = [:]
-        fields[.loadBalancer] = configuration.loadBalancer.isEnabled?.description
-        fields[.pool] = pool.isEmpty ? nil : pool.joined(separator: ",")
-        fields[.traefik] = configuration.addOns.isTraefikEnabled?.description
-        fields[.respread] = configuration.control.isRespreadEnabled?.description
+        let fields: [ClusterSettings.Field: String] = configuration.clusterSettings
         core = AddOnCore(
             node: configuration.name.text,
             settings: SettingsPublisher(node: configuration.name.text, fields: fields),

@@ -44,6 +44,16 @@ package struct HostInterface: Sendable {
         }
     }
 
+    /// The addresses on interfaces of any kind, tunnels included.
+    package static var addresses: Set<IPv4Address> {
+        var first: UnsafeMutablePointer<ifaddrs>?
+        guard getifaddrs(&first) == 0, let first else { return [] }
+        defer { freeifaddrs(first) }
+        return Set(
+            sequence(first: first, next: { $0.pointee.ifa_next }).compactMap(\.pointee.ifa_addr)
+                .filter { $0.pointee.sa_family == AF_INET }.map { IPv4Address(number: number($0)) })
+    }
+
     func reaches(_ address: IPv4Address) -> Bool { subnets.contains { $0.contains(address) } }
 
     /// `sin_addr` of a `sockaddr_in`.

@@ -10,8 +10,8 @@ package struct ServiceProxy: Sendable, Equatable {
         package var clusterCIDR: IPv4Network
         /// The range of Service addresses; what goes to an unused one is refused at once.
         package var serviceCIDR: IPv4Network
-        /// Where this node's own DNS responder listens.
-        package var dnsAddress: String?
+        /// This node's address, where its DNS responder listens.
+        package var nodeAddress: String?
 
         package init(clusterCIDR: IPv4Network, serviceCIDR: IPv4Network) {
             self.clusterCIDR = clusterCIDR
@@ -30,6 +30,8 @@ package struct ServiceProxy: Sendable, Equatable {
     private var balanced: Set<AssignmentKey> = []
     private var zones: [String: String] = [:]
     private var silentNodes: Set<MachineName> = []
+    /// A LoadBalancer Service on the node's address is served on these too.
+    package var secondaryAddresses: [SecondaryAddress] = []
 
     package init(configuration: Configuration, machine: MachineName) {
         self.configuration = configuration
@@ -115,6 +117,7 @@ package struct ServiceProxy: Sendable, Equatable {
             return keys
         }
         keys = services.keys(differingFrom: old.services)
+        if secondaryAddresses != old.secondaryAddresses { keys.formUnion(balanced) }
         for key in pods.keys(differingFrom: old.pods) {
             note(key, pods[key])
             note(key, old.pods[key])
@@ -160,13 +163,22 @@ package struct ServiceProxy: Sendable, Equatable {
         var endpoints = endpoints(key, service)
         // A NetworkPolicy that allows DNS selects Pods, so it would drop queries to other nodes.
         if key == .service("kube-system", "kube-dns"), endpoints.allSatisfy(\.isManual),
-            var own = endpoints.first, let address = configuration.dnsAddress
+            var own = endpoints.first, let address = configuration.nodeAddress
         {
             (own.address, own.node) = (address, machine)
             endpoints = [own]
         }
-        return service.ports.map {
-            ProxiedPort($0, of: service, clusterIP: address, endpoints: endpoints, choice: choice)
+        let isOnNode: Bool = service.externalAddresses.balanced.contains {
+            $0 == configuration.nodeAddress
+        }
+        return service.ports.map { port in
+            var proxied: ProxiedPort = ProxiedPort(
+                port, of: service, clusterIP: address, endpoints: endpoints, choice: choice)
+            for other in secondaryAddresses
+            where isOnNode && !other.busyPorts.contains("\(port.port)/\(port.protocol.text)") {
+                proxied.external.balanced.append(other.address.description)
+            }
+            return proxied
         }
     }
 }

@@ -30,7 +30,7 @@ enum TraceDigest {
         case .wake, .start, .snapshotSaved, .snapshotFailed, .snapshotWritten,
             .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable,
             .persistFailed, .call, .cancelled, .bootstrap, .kubelet, .usage, .signed,
-            .webhookAnswered, .extensionAnswered, .subnets, .leave:
+            .webhookAnswered, .extensionAnswered, .subnets, .secondaryAddresses, .leave:
             break
         }
     }

@@ -51,6 +51,7 @@ enum TraceText {
         case .certificateInstalled(let certificate): "certificate \(certificate.serial)"
         case .usage(let reports): "usage of \(reports.count) machines"
         case .subnets(let subnets): "subnets \(subnets)"
+        case .secondaryAddresses(let addresses): "\(addresses.count) secondary addresses"
         case .signed(let ticket, _): "signed \(ticket.number)"
         case .webhookAnswered(let ticket, _, _): "webhook answered \(ticket.number)"
         case .extensionAnswered(_, let name, _): "server answered for \(name)"

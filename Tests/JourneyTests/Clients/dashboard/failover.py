@@ -218,7 +218,7 @@ def a_dead_node_and_the_replacements_show_within_a_second():
     for name in originals:
         browser.note_first(name, f'.tile[aria-label$="replaces {name}"]')
     script("kill", VICTIM)
-    failed = eventually("the API has the failure", lambda: nodes[f"{VICTIM} Unknown"])
+    failed = eventually("the API has the failure", lambda: nodes[f"{VICTIM} False"])
     eventually("the API has the replacements", lambda: all(name in pods for name in originals))
     delays = [browser.noted("failed") - failed]
     delays += [browser.noted(name) - pods[name] for name in originals]

@@ -1,0 +1,55 @@
+"""A device plugin for one stick, which is /dev/zero. It registers with each new kubelet."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import grpc
+
+SOCKET = Path("/var/lib/kubelet/device-plugins/stick.sock")
+
+
+def message(*fields):
+    """Encodes fields of less than 128 bytes, which are numbered from 1."""
+    return b"".join(
+        bytes([number << 3 | 2, len(field)]) + field
+        for number, field in enumerate(fields, 1)
+        if field
+    )
+
+
+def list_and_watch(_, context):
+    yield message(message(b"bad", b"Unhealthy")) + message(message(b"good", b"Healthy"))
+    while context.is_active():
+        time.sleep(0.2)
+
+
+def allocate(request, _):
+    variable = message(b"STICK", request[4:])
+    mount = message(b"/prepared", b"/var/lib/prepared")
+    return message(message(variable, mount, message(b"/dev/stick", b"/dev/zero", b"rw")))
+
+
+def pre_start(request, _):
+    Path("/var/lib/prepared").write_bytes(request[2:])
+    return b""
+
+
+HANDLERS = {
+    "GetDevicePluginOptions": grpc.unary_unary_rpc_method_handler(lambda *_: b"\x08\x01"),
+    "ListAndWatch": grpc.unary_stream_rpc_method_handler(list_and_watch),
+    "Allocate": grpc.unary_unary_rpc_method_handler(allocate),
+    "PreStartContainer": grpc.unary_unary_rpc_method_handler(pre_start),
+}
+
+while True:
+    service = grpc.method_handlers_generic_handler("v1beta1.DevicePlugin", HANDLERS)
+    server = grpc.server(ThreadPoolExecutor(4), [service])
+    server.add_insecure_port(f"unix:{SOCKET}")
+    server.start()
+    with grpc.insecure_channel(f"unix:{SOCKET.parent}/kubelet.sock") as channel:
+        register = channel.unary_unary("/v1beta1.Registration/Register")
+        register(message(b"v1beta1", b"stick.sock", b"example.com/stick"), wait_for_ready=True)
+    while SOCKET.exists():
+        time.sleep(0.2)
+    server.stop(0).wait()
