@@ -29,6 +29,8 @@ test_unprivileged_pod() {
 }
 
 test_postgres() {
+    await "disk writes are counted" sh -c \
+        'kubectl get --raw /api/v1/nodes/vm-2/proxy/metrics/cadvisor | grep "fs_writes.*} [1-9]"'
     expect "crun has an AppArmor profile on vm-2" on 2 \
         'grep "^crun " /sys/kernel/security/apparmor/profiles'
     expect "AppArmor confines PostgreSQL" is_confined --namespace restricted postgres-0
