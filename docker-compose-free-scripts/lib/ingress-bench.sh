@@ -49,8 +49,12 @@ bench_ingress() {
         victim=$(leader)
         [ $((run % 2)) = 0 ] ||
             victim=$(machines | grep --invert-match --line-regexp "$victim" | shuf --head-count 1)
+        # Otherwise the scheduler may prefer the other two for minutes.
+        spare=$(machines | grep --invert-match --line-regexp "$victim" | shuf --head-count 1)
+        kubectl cordon "$spare" >/dev/null
         place_on "$victim" kube-system traefik
         place_on "$victim" default hello
+        kubectl uncordon "$spare" >/dev/null
         time_ingress "$victim" "$(move_ingress "$victim")"
         "$scripts/start" "$victim" >/dev/null
         until [ -z "$(kubectl get nodes --output 'jsonpath={..taints}' 2>&1)" ]; do sleep 0.1; done
