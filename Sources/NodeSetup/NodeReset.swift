@@ -107,10 +107,7 @@ package struct NodeReset: Sendable {
                 }
                 try await Task.sleep(for: .milliseconds(200))
             }
-            // A sandbox that was being created appears in the list a moment later.
-            repeat {
-                try await Task.sleep(for: .seconds(1))
-            } while try await runtime.removeAllSandboxes() > 0
+            try await runtime.removeAllSandboxes(within: .seconds(120))
             try runtime.removeAllPodFiles(
                 podRoot: configuration.kubelet.podDirectory,
                 logRoot: configuration.kubelet.logDirectory)

@@ -1,4 +1,4 @@
-import Base
+package import Base
 import GRPCCore
 import HostSystem
 import Kubelet
@@ -6,8 +6,25 @@ import SwiftProtobuf
 
 /// Removes all Pods of a node whose daemon has stopped.
 extension RuntimeClient {
-    /// Kills their containers without a grace period. Returns how many there were.
-    package func removeAllSandboxes() async throws -> Int {
+    /// Kills their containers without a grace period.
+    ///
+    /// The runtime goes on with the daemon's last requests. A sandbox that it is creating appears
+    /// in the list a moment later, and it rejects the removal of a container that it is starting or
+    /// removing. So errors count only after `patience`.
+    package func removeAllSandboxes(within patience: Span) async throws {
+        let deadline: Instant = .now + patience
+        while true {
+            try await Task.sleep(for: .seconds(1))
+            do {
+                if try await removeListedSandboxes() == 0 { return }
+            } catch is RPCError where Instant.now < deadline {
+                continue
+            }
+        }
+    }
+
+    /// Returns how many there were.
+    private func removeListedSandboxes() async throws -> Int {
         let list: Runtime_V1_ListPodSandboxResponse = try await runtime.listPodSandbox(
             .init(), options: .within(.now + .seconds(30)))
         for sandbox in list.items {
