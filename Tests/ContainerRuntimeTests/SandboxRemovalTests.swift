@@ -19,8 +19,10 @@ import Testing
                         throw RPCError(code: .unknown, message: "container is in starting state")
                     }
                 }
-                var sandboxes = WireMessage()
-                if method == "ListPodSandbox", attempts <= rejections { sandboxes.append(1, "") }
+                guard method == "ListPodSandbox", attempts <= rejections else { return [] }
+                var (sandbox, sandboxes) = (WireMessage(), WireMessage())
+                sandbox.append(1, "id")
+                sandboxes.append(1, sandbox.bytes)
                 return sandboxes.bytes
             }
         }
