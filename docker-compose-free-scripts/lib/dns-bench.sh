@@ -30,12 +30,22 @@ query_rate() {
             /Queries per second/ {printf "%d\n", $4}'
 }
 
-# compare_dns NAME FILE
+# rate_after_change PORT FILE: the same over ten passes that ask each name once. A Service changes
+# before each pass.
+rate_after_change() {
+    for port in $(seq 81 90); do
+        kubectl patch service s1 --type merge --patch "{\"spec\": {\"ports\": [{\"port\": $port}]}}"
+        nsenter --target "$client" --net dnsperf -s "$server" -p "$1" -d "$work/$2.queries" -n 1
+    done | awk '/Queries completed/ {count += $3} /Run time/ {seconds += $4}
+        END {printf "%d\n", count / seconds}'
+}
+
+# compare_dns NAME FILE [MEASUREMENT]
 compare_dns() {
     query_rate 53 "$2" 1 >/dev/null
     for _ in $(seq "$runs"); do
-        ours=$(query_rate 53 "$2")
-        theirs=$(query_rate 5300 "$2")
+        ours=$("${3:-query_rate}" 53 "$2")
+        theirs=$("${3:-query_rate}" 5300 "$2")
         say "$1: podmesh $ours/s, NSD $theirs/s" >&2
         echo "$ours $theirs" | awk '{printf "%.2f\n", $1 / $2}'
     done | summary "$1" "of NSD"
@@ -58,4 +68,5 @@ bench_dns() {
     compare_dns cluster default.svc.cluster.local
     compare_dns forwarded example.test
     compare_dns unique unique
+    compare_dns changed default.svc.cluster.local rate_after_change
 }

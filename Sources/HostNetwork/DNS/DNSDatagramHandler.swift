@@ -3,8 +3,9 @@ import HostSystem
 import NIOCore
 import Services
 
-/// DNS over UDP. Repeated queries are served from a ``DNSPacketCache``, and the responses to one
-/// batch of queries leave in one system call. Confined to the channel's event loop.
+/// DNS over UDP. The zone responds to common queries in place, and others that repeat are served
+/// from a ``DNSPacketCache``. The responses to one batch of queries leave in one system call.
+/// Confined to the channel's event loop.
 final class DNSDatagramHandler: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
     typealias OutboundOut = AddressedEnvelope<ByteBuffer>
@@ -15,7 +16,9 @@ final class DNSDatagramHandler: ChannelInboundHandler {
     private var batch: (now: Instant, version: UInt64)?
     /// Responses are slices of this, so that a batch needs one allocation.
     private var output: ByteBuffer = ByteBuffer()
-    private var repeated: [(client: SocketAddress, length: Int)] = []
+    private var responses: [(client: SocketAddress, length: Int)] = []
+    /// A query and then its response; kept for its capacity.
+    private var message: [UInt8] = []
     private var random: Random = Random(seed: .random(in: 0 ... .max))
 
     init(_ server: DNSServer) { self.server = server }
@@ -37,19 +40,27 @@ final class DNSDatagramHandler: ChannelInboundHandler {
                 at: now
             ) { output.writeBytes($0) }
         }
-        guard let hit else { return resolve(envelope, from: client, context) }
-        repeated.append((peer, output.writerIndex - start))
-        server.count(repeated: hit.code, isForwarded: hit.isForwarded)
+        if let hit {
+            server.count(repeated: hit.code, isForwarded: hit.isForwarded)
+        } else {
+            message.removeAll(keepingCapacity: true)
+            envelope.data.withUnsafeReadableBytes { message += $0 }
+            guard server.respond(inPlace: &message) else {
+                return resolve(envelope, from: client, context)
+            }
+            output.writeBytes(message)
+        }
+        responses.append((peer, output.writerIndex - start))
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        for (client, length) in repeated {
+        for (client, length) in responses {
             guard let response = output.readSlice(length: length) else { break }
             context.write(
                 wrapOutboundOut(AddressedEnvelope(remoteAddress: client, data: response)),
                 promise: nil)
         }
-        repeated.removeAll(keepingCapacity: true)
+        responses.removeAll(keepingCapacity: true)
         batch = nil
         context.flush()
         output.clear()

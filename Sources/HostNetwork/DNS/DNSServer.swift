@@ -83,6 +83,13 @@ package final class DNSServer: Sendable {
         zone.withLockedValue { $0.version } + state.withLockedValue { $0.clientsVersion }
     }
 
+    /// See ``DNSZone/respond(inPlace:)``.
+    func respond(inPlace message: inout [UInt8]) -> Bool {
+        guard zone.withLockedValue({ $0.respond(inPlace: &message) }) else { return false }
+        counts.withLockedValue { $0.responses[Int(message[3] & 0xF)] += 1 }
+        return true
+    }
+
     /// Adds responses that did not pass through here to the statistics.
     func count(repeated code: Int, isForwarded: Bool) {
         counts.withLockedValue { counts in

@@ -83,6 +83,10 @@ package enum DNSCodec {
         return [bytes[0], bytes[1], 0x80 | (bytes[2] & 0x01), 1, 0, 0, 0, 0, 0, 0, 0, 0]
     }
 
+    static func isLabelByte(_ byte: UInt8) -> Bool {
+        byte > 32 && byte < 127 && byte != UInt8(ascii: ".")
+    }
+
     struct Reader {
         let bytes: [UInt8]
         var position = 0
@@ -153,7 +157,7 @@ package enum DNSCodec {
                     cursor + 1 + length <= bytes.count
                 else { throw DecodeError(expected: "a label", offset: cursor) }
                 let label = bytes[cursor + 1..<cursor + 1 + length]
-                guard label.allSatisfy({ $0 > 32 && $0 < 127 && $0 != UInt8(ascii: ".") }) else {
+                guard label.allSatisfy(isLabelByte) else {
                     throw DecodeError(expected: "a printable label", offset: cursor)
                 }
                 if !name.isEmpty { name.append(UInt8(ascii: ".")) }

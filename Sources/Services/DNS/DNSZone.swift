@@ -10,14 +10,14 @@ package struct DNSZone: Sendable {
     private let domainLabels: [String]
     /// The addresses of all Pods.
     let podNetwork: IPv4Network?
-    private var services = HashTrie<Name, ServiceAssignment>()
+    private(set) var services = HashTrie<Name, ServiceAssignment>()
     /// What the assignment table says of Pods.
     private var pods = HashTrie<Name, AssignmentValue>()
     /// Pods that a Service selects, in order of their names.
     private var members = HashTrie<Name, [String]>()
     private var serviceByAddress = HashTrie<String, Name>()
     private var podByAddress = HashTrie<String, Name>()
-    private var namespaces = HashTrie<String, Int>()
+    private(set) var namespaces = HashTrie<String, Int>()
     /// Counts the updates, each of which may have changed any response.
     package private(set) var version: UInt64 = 0
     /// Whether a Service that is not here does not exist, even if there is none at all.
@@ -29,7 +29,7 @@ package struct DNSZone: Sendable {
     /// Aliases of aliases that are followed; a longer chain, or a circle, is SERVFAIL.
     private static let aliasesMax = 8
 
-    private struct Name: Hashable, Sendable {
+    struct Name: Hashable, Sendable {
         var namespace: String
         var name: String
     }
@@ -319,7 +319,7 @@ package struct DNSZone: Sendable {
         .answer(DNSAnswer(code: .nameError, authority: [startOfAuthority]))
     }
 
-    private var startOfAuthority: DNSRecord {
+    var startOfAuthority: DNSRecord {
         record(
             domain,
             .soa(
