@@ -82,7 +82,7 @@ package struct StorageSetup: Sendable {
                     + "are available; move Pods to other nodes")
         }
         let taken: TransportPort? = IPv4Address(files.address)
-            .flatMap { ListeningPorts(address: $0).read().first(where: Self.isCephs) }
+            .flatMap { ListeningPorts.read().ports(on: $0).first(where: Self.isCephs) }
         if let taken {
             throw StorageError("port \(taken) is in use; \"ss -ltnp\" shows the program to move")
         }

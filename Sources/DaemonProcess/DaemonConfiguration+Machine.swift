@@ -81,6 +81,7 @@ extension DaemonConfiguration {
         kubelet.staticPodSources = machine.kubelet.staticPodURL.isEmpty
             ? [.file] : [.file, .http]
         kubelet.version = Version.kubernetes
+        kubelet.limits.quietRelistFactor = 5
         kubelet.limits.podsMax = machine.kubelet.maxPods
         kubelet.limits.parallelPullsMax = machine.kubelet.parallelPulls
         kubelet.limits.containerLogBytesMax = Int64(machine.kubelet.logMegabytes) << 20

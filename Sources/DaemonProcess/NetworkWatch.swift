@@ -30,8 +30,12 @@ actor NetworkWatch {
 
     func report() async {
         await reportEncryption()
-        await reportPorts()
-        await reportSecondaryAddresses()
+        if let (addresses, listening) = try? await onBlockingThread({
+            (HostInterface.addresses, ListeningPorts.read())
+        }) {
+            reportPorts(listening)
+            reportSecondaryAddresses(addresses, listening)
+        }
         let interfaces: [HostInterface] = HostInterface.all
         shell.arp.update(interfaces)
         // Without its rules, a node would drop what it attracts.
@@ -54,26 +58,24 @@ actor NetworkWatch {
         isKeyReported = true
     }
 
-    private func reportSecondaryAddresses() async {
+    private func reportSecondaryAddresses(
+        _ addresses: Set<IPv4Address>, _ listening: ListeningPorts
+    ) {
         let excluded: [IPv4Network] = [
             "\(configuration.address)/32", "127.0.0.0/8", configuration.network.podCIDR,
         ].compactMap { IPv4Network($0) }
-        let found: [SecondaryAddress]? = try? await onBlockingThread {
-            HostInterface.addresses.sorted().compactMap { address -> SecondaryAddress? in
-                if excluded.contains(where: { $0.contains(address) }) { return nil }
-                let ports: [TransportPort] = ListeningPorts(address: address).read()
-                return SecondaryAddress(address, busyPorts: Set(ports.map(\.description)))
-            }
+        let found: [SecondaryAddress] = addresses.sorted().compactMap { address in
+            if excluded.contains(where: { $0.contains(address) }) { return nil }
+            let ports: [TransportPort] = listening.ports(on: address)
+            return SecondaryAddress(address, busyPorts: Set(ports.map(\.description)))
         }
-        guard let found, found != secondaryAddresses else { return }
+        guard found != secondaryAddresses else { return }
         secondaryAddresses = found
         shell.deliver(.secondaryAddresses(found))
     }
 
-    private func reportPorts() async {
-        guard let listening = IPv4Address(configuration.address).map(ListeningPorts.init),
-            var found = try? await onBlockingThread({ listening.read() })
-        else { return }
+    private func reportPorts(_ listening: ListeningPorts) {
+        guard var found = IPv4Address(configuration.address).map(listening.ports) else { return }
         let wireGuard: TransportPort = TransportPort(
             UInt16(configuration.network.wireGuardPort), "UDP")
         if configuration.network.isEncrypted, !found.contains(wireGuard) { found.append(wireGuard) }

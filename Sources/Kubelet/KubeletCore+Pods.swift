@@ -135,6 +135,7 @@ extension KubeletCore {
         // Taken out of the dictionary, so that it is changed in place.
         guard var pod = pods.removeValue(forKey: uid) else { return }
         relist.agreed = nil
+        relist.endQuiet(listingBy: now + limits.relistPeriod)
         rotation.running = nil
         var turn = PodTurn(
             configuration: configuration,

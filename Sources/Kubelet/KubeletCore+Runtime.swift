@@ -13,6 +13,8 @@ struct RelistState: Sendable {
     var agreed: RuntimeState?
     /// A Pod cannot go on without a list.
     var isWanted = false
+    /// How many lists in a row showed nothing new, while nothing else happened.
+    var quietLists: Int = 0
     var isRuntimeAsked = false
     /// The step number of each Pod's last request or answer that changed the runtime.
     var touched: [String: UInt64] = [:]
@@ -34,6 +36,12 @@ struct RelistState: Sendable {
         begunAt = steps
         self.ticket = ticket
         isWanted = false
+    }
+
+    /// Something happened, which the next list must not be late for.
+    mutating func endQuiet(listingBy latest: Instant) {
+        if quietLists > 0 { nextAt = min(nextAt, latest) }
+        quietLists = 0
     }
 
     /// Whether the list that just came shows this Pod as it is.
@@ -114,8 +122,12 @@ extension KubeletCore {
             devices.adopt(state.sandboxes)
             admitWaiting(now, &out)
         } else if state != relist.agreed {
-            relist.agreed = nil
+            (relist.agreed, relist.quietLists) = (nil, 0)
             if reconcile(state, now, &out) { relist.agreed = state }
+        } else {
+            relist.quietLists += 1
+            guard relist.quietLists >= limits.quietListsMin else { return }
+            relist.nextAt = now + limits.relistPeriod * limits.quietRelistFactor
         }
     }
 
@@ -157,6 +169,8 @@ extension KubeletCore {
     mutating func onContainerExited(
         _ id: String, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) {
+        // The exit of a sandbox shows only in a list.
+        relist.endQuiet(listingBy: now + limits.relistPeriod)
         for uid in order {
             guard let pod = pods[uid],
                 let index = pod.containers.firstIndex(where: { $0.instance?.id == id }),

@@ -29,6 +29,10 @@ package struct KubeletLimits: Sendable, Equatable {
 
     /// How often all containers are listed. Exits are mostly told by hints before that.
     package var relistPeriod = Span.seconds(1)
+    /// After so many lists without news, the period is `quietRelistFactor` times as long. A shell
+    /// that gives hints can afford a factor above 1.
+    package var quietListsMin: Int = 10
+    package var quietRelistFactor: Int64 = 1
     /// How long no list may succeed before the Node is not ready. It is longer than one list may
     /// take, so a single slow one changes nothing.
     package var relistFailureMax: Span = Span.minutes(3)

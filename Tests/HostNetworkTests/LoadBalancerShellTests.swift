@@ -20,18 +20,23 @@ import Testing
     }
 
     @Test func `ports count where they are open on the node's address`() throws {
-        let listening = ListeningPorts(address: try #require(IPv4Address("192.0.2.11")))
+        var listening = ListeningPorts()
         func table(_ rows: String...) -> [String] {
             ["  sl  local_address rem_address   st"] + rows.map { "   0: \($0) 00000000:00000000" }
         }
         let tcp = table(
             "00000000:0016 00000000:0000 0A", "0100007F:0019 00000000:0000 0A",
             "0B0200C0:0050 00000000:0000 0A", "0B0200C0:A000 010200C0:0016 01")
-        #expect(listening.ports(in: tcp, isTCP: true).map(\.description) == ["22/TCP", "80/TCP"])
+        listening.add(tcp, isTCP: true)
         let udp = table(
             "0B0200C0:0400 010200C0:0035 01", "00000000:0035 00000000:0000 07",
             "00000000:A000 00000000:0000 07")
-        #expect(listening.ports(in: udp, isTCP: false).map(\.description) == ["53/UDP"])
+        listening.add(udp, isTCP: false)
+        func ports(on address: String) throws -> [String] {
+            listening.ports(on: try #require(IPv4Address(address))).map(\.description)
+        }
+        #expect(try ports(on: "192.0.2.11") == ["22/TCP", "53/UDP", "80/TCP"])
+        #expect(try ports(on: "192.0.2.12") == ["22/TCP", "53/UDP"])
     }
 
     @Test(arguments: [
