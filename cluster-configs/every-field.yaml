@@ -48,6 +48,8 @@ raft:
     port: 7947
     # Number of voters (1, 3, 5 or 7); the other nodes are learners.
     voters: 3
+    # Keeps this node a learner that never votes or leads, such as a board with an SD card.
+    neverVote: false
     heartbeatIntervalMilliseconds: 100
     electionTimeoutMilliseconds: 500
     # How reads stay linearizable: readIndex asks a quorum for each batch of reads; lease relies on
@@ -175,7 +177,7 @@ control:
     # Spreads replicas again after an outage. It applies to the whole cluster.
     respread: true
 
-# Equal on all nodes. A node that loses contact with the cluster keeps its movable StatefulSet Pods
+# Equal on all nodes. A node that loses contact with the cluster keeps its Pods of the class "fence"
 # until the lease expires, and has the margin to kill them; then the leader replaces them. The lease
 # is at least eight election timeouts, and its default grows with them.
 fencing:

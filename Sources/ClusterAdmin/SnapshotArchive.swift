@@ -75,6 +75,7 @@ package struct SnapshotArchive: Sendable {
     package static func checkTarget(_ configuration: MachineConfiguration) throws(ShellError) {
         try IdentityDirectory(dataDirectory: configuration.dataDirectory)
             .checkFree(to: "restore a snapshot")
+        try configuration.checkMayVote(to: "restore a snapshot")
     }
 
     /// Makes the data folder of a machine that is the only one of its cluster and holds what the

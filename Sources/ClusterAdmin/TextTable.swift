@@ -36,6 +36,7 @@ struct MembersTable {
                 field("incarnation"),
             ]
             if row[3].isEmpty { row[3] = "-" }
+            if member["neverVote"]?.bool == true { row[3] += ",never-vote" }
             if isWide {
                 row += [
                     field("localHealth"), Self.milliseconds(member["roundTripMilliseconds"]),

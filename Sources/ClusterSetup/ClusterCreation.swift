@@ -34,6 +34,7 @@ package struct ClusterCreation: Sendable {
     package func create(at now: WallTime) throws(ShellError) -> Result {
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         try directory.checkFree(to: "create a cluster")
+        try configuration.checkMayVote(to: "create a cluster")
         let vaultKey = GossipIdentity.generate()
         let (secrets, entry) = try AuthoritySecrets.create(
             for: [configuration.name: vaultKey.publicKey], previous: nil, at: now)

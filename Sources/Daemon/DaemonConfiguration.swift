@@ -16,6 +16,8 @@ package struct DaemonConfiguration: Sendable {
     package var raftPort: UInt16
     /// How many machines vote, as far as there are enough; an odd number.
     package var votersWanted: Int
+    /// Asks the leader to keep this node a learner.
+    package var neverVotes: Bool = false
     /// Drawn at random at each start; it tells this run's transactions from earlier ones.
     package var epoch: UInt64
     /// What the mesh knows this machine by; nil where datagrams are not sealed.

@@ -49,6 +49,7 @@ extension DaemonCore {
         isAddressStale = true
         perform(liveness.onGossip(member, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
+        membership.noteTags(of: member, at: now)
         reviewRowSize(at: now)
         let tags: MeshTags? = MeshTags(member.tags)
         virtualAddress.otherHolders[member.name] = tags?.addressTerm
@@ -94,14 +95,15 @@ extension DaemonCore {
     mutating func wakeMembership(at now: Instant) {
         guard let deadline = membership.deadline, deadline <= now else { return }
         membership.didLook()
-        guard raft.role == .leader, !isLeaving else { return }
+        guard raft.role == .leader, !isLeaving else { return membership.stopLeading() }
         let peers: [GossipMember] = gossip.sortedMembers
         let limit: NodeLimit = NodeLimit(configuration, membership: raft.membership, peers: peers)
-        let view = MembershipPolicy.View(
+        var view = MembershipPolicy.View(
             name: configuration.name, membership: raft.membership,
             members: peers.filter(limit.allows), caughtUp: raft.caughtUpLearners(at: now),
             barred: identities.removed, votersWanted: configuration.votersWanted,
             membersMax: limit.membersMax)
+        view.upToDate = Set(raft.upToDateMembers(at: now))
         guard let change = membership.nextChange(view, at: now) else {
             return warnOfWaitingNodes(among: peers, limit, at: now)
         }

@@ -66,6 +66,7 @@ extension DaemonCore {
     private mutating func noteNodeZone(_ name: String, _ json: JSON?) {
         let zone = json?["metadata"]?["labels"]?["topology.kubernetes.io/zone"]?.string
         services.setTopologyZone(zone, ofNode: name)
+        if let node = MachineName(name) { membership.noteZone(zone, of: node) }
     }
 
     /// Addresses are read and written anew: a machine says its own, and the kernel's tools would

@@ -17,6 +17,9 @@ package import Raft
 ///    dies meanwhile, the one that left can come back and vote.
 /// 5. A learner that left the mesh leaves the log, and so does one that nobody has seen for
 ///    `forgetDelay`. A machine that is barred from the mesh leaves the log at once.
+/// 6. A node with `raft.neverVote` is never promoted; ``VoterRetirement`` demotes one that votes.
+/// 7. Promotions and demotions spread the voters over zones. When no other change of voters is due,
+///    ``ZoneBalancer`` does.
 ///
 /// A machine that fails is trusted with a vote again only after it was there without a break for
 /// 30 s, doubled with each further failure up to 16 min; an hour without one clears it. When one
@@ -31,6 +34,8 @@ package struct MembershipPolicy: Sendable {
         package var members: [GossipMember]
         /// Learners that the leader found near the end of the log.
         package var caughtUp: [MachineName]
+        /// Members that respond to the leader, and have every committed entry on their disks.
+        package var upToDate: Set<MachineName> = []
         package var barred: Set<MachineName>
         package var votersWanted: Int
         /// A change to more members than that is refused as a whole.
@@ -73,8 +78,34 @@ package struct MembershipPolicy: Sendable {
     package private(set) var deadline: Instant?
     private var records: [MachineName: Record] = [:]
     private let replacementDelay: Span
+    private var zones: VoterZones = VoterZones()
+    /// As of the last decision. Only live nodes are promoted, and gossip has the tags of those, so
+    /// nothing need be stored for a node that is down.
+    private var neverVoting: Set<MachineName> = []
+    private var retirement: VoterRetirement
+    private var balancer: ZoneBalancer
 
-    package init(replacementDelay: Span) { self.replacementDelay = replacementDelay }
+    package init(replacementDelay: Span) {
+        self.replacementDelay = replacementDelay
+        // A node that returns within the delay must then prove steady.
+        retirement = VoterRetirement(patience: replacementDelay + Self.steadySpanMin)
+        balancer = ZoneBalancer(delay: replacementDelay)
+    }
+
+    package mutating func noteZone(_ zone: String?, of name: MachineName) {
+        if zones.set(zone, of: name) { lookAgain(at: .zero) }
+    }
+
+    /// A daemon may restart with another `raft.neverVote` before anybody misses it.
+    package mutating func noteTags(of member: GossipMember, at now: Instant) {
+        if member.neverVotes != neverVoting.contains(member.name) { lookAgain(at: now) }
+    }
+
+    /// What a former leader has waited for does not count in its next term.
+    package mutating func stopLeading() {
+        retirement.reset()
+        balancer.reset()
+    }
 
     package mutating func noteStatus(
         _ name: MachineName, _ status: GossipMember.Status, at now: Instant
@@ -158,6 +189,7 @@ package struct MembershipPolicy: Sendable {
     /// The change that the membership needs; nil when it is as it should be, or not yet due.
     package mutating func nextChange(_ view: View, at now: Instant) -> RaftMembershipChange? {
         noteStrangers(view, at: now)
+        neverVoting = Set(view.members.filter(\.neverVotes).map(\.name))
         let membership = view.membership
         guard !membership.isJoint else { return nil }
         var change = RaftMembershipChange()
@@ -167,8 +199,64 @@ package struct MembershipPolicy: Sendable {
         let room = max(0, view.membersMax - members.count)
         change.added = Array(live.subtracting(members).sorted().prefix(room))
         change.removed = members.filter { isGone($0, view, at: now) }
-        planVoters(view, live: live, at: now, into: &change)
+        let hopefuls: [MachineName] = membership.learners.filter {
+            live.contains($0) && !change.removed.contains($0) && !neverVoting.contains($0)
+        }
+        func changesVoters() -> Bool {
+            !change.promoted.isEmpty || change.names.contains(where: membership.isVoter)
+        }
+        if !changesVoters() { follow(planRetirement(view, hopefuls, at: now), into: &change) }
+        if !changesVoters() { planVoters(view, hopefuls, at: now, into: &change) }
+        if changesVoters() {
+            balancer.reset()
+        } else {
+            follow(planZones(view, hopefuls, at: now), into: &change)
+        }
         return change.names.isEmpty ? nil : change
+    }
+
+    private mutating func follow(
+        _ decision: VoterRoster.Decision, into change: inout RaftMembershipChange
+    ) {
+        switch decision {
+        case .keep: break
+        case .wait(let instant): lookAgain(at: instant)
+        case .change(let swap): (change.promoted, change.demoted) = (swap.promoted, swap.demoted)
+        }
+    }
+
+    private func roster(_ view: View) -> VoterRoster {
+        VoterRoster(
+            leader: view.name, voters: view.membership.voters, votersWanted: view.votersWanted,
+            zones: zones, alive: Set(view.members.filter { $0.status == .alive }.map(\.name)),
+            upToDate: view.upToDate)
+    }
+
+    private mutating func planRetirement(
+        _ view: View, _ hopefuls: [MachineName], at now: Instant
+    ) -> VoterRoster.Decision {
+        let retiring: [MachineName] = view.membership.voters.filter(neverVoting.contains)
+        guard !retiring.isEmpty else {
+            retirement.reset()
+            return .keep
+        }
+        let eligible: Set<MachineName> = Set(view.members.map(\.name) + view.membership.learners)
+            .subtracting(view.membership.voters).subtracting(neverVoting).subtracting(view.barred)
+        let ready: [MachineName] = candidates(
+            of: hopefuls, view, isWanted: true, isUrgent: true, at: now)
+        return retirement.decide(
+            retiring: retiring, roster(view), candidates: ready, eligibleCount: eligible.count,
+            at: now)
+    }
+
+    private mutating func planZones(
+        _ view: View, _ hopefuls: [MachineName], at now: Instant
+    ) -> VoterRoster.Decision {
+        let roster: VoterRoster = self.roster(view)
+        let ready: [MachineName] = candidates(
+            of: ZoneBalancer.useful(hopefuls, roster), view, isWanted: true, isUrgent: false,
+            at: now)
+        return balancer.decide(roster, candidates: ready, at: now)
     }
 
     /// Whether a machine leaves the log, whatever becomes of its vote.
@@ -181,7 +269,7 @@ package struct MembershipPolicy: Sendable {
     }
 
     private mutating func planVoters(
-        _ view: View, live: Set<MachineName>, at now: Instant,
+        _ view: View, _ hopefuls: [MachineName], at now: Instant,
         into change: inout RaftMembershipChange
     ) {
         let removed = change.removed
@@ -189,15 +277,13 @@ package struct MembershipPolicy: Sendable {
         let departed = departedVoters(of: kept)
         let absent = departed + lostVoters(of: kept, at: now)
         let healthy = kept.count - absent.count
-        let hopefuls = view.membership.learners.filter {
-            live.contains($0) && !removed.contains($0)
-        }
         let candidates = self.candidates(
             of: hopefuls, view, isWanted: healthy < view.votersWanted,
             isUrgent: healthy - 1 < kept.count / 2 + 1, at: now)
         let target = Self.odd(min(view.votersWanted, healthy + candidates.count))
         let promotions = max(0, min(target - healthy, candidates.count))
-        change.promoted = Array(candidates.prefix(promotions))
+        change.promoted = zones.promotions(
+            promotions, from: candidates, beside: kept.filter { !absent.contains($0) })
         let total = kept.count + promotions
         let going =
             promotions > 0 || total > view.votersWanted
@@ -210,7 +296,8 @@ package struct MembershipPolicy: Sendable {
         let surplus = total - going - view.votersWanted
         guard surplus > 0 else { return }
         let surplusVoters = kept.filter { $0 != view.name && !absent.prefix(going).contains($0) }
-        change.demoted += surplusVoters.suffix(surplus)
+        change.demoted += zones.demotions(
+            surplus, from: surplusVoters, among: surplusVoters + [view.name])
     }
 
     /// Voters that left in order, the first one first.
@@ -262,7 +349,7 @@ package struct MembershipPolicy: Sendable {
         return candidates.sorted { ($0.failures, $0.name) < ($1.failures, $1.name) }.map(\.name)
     }
 
-    private static func odd(_ count: Int) -> Int { max(1, count % 2 == 1 ? count : count - 1) }
+    static func odd(_ count: Int) -> Int { max(1, count % 2 == 1 ? count : count - 1) }
 
     /// How many absent voters go without successors: as many as leave an odd number, and at least
     /// `votersKeptMin` unless all who go said so.

@@ -1,6 +1,6 @@
 import Base
 import Control
-import Gossip
+package import Gossip
 import Objects
 
 /// The facts that a machine tells of itself in the mesh.
@@ -14,6 +14,7 @@ struct MeshTags {
     /// See ``AddressAnnouncer/offer``.
     var announcedSubnets: [IPv4Network] = []
     var addressClaim: AddressClaim?
+    var neverVotes: Bool = false
 
     private static let apiKey = "api"
     private static let raftKey = "raft"
@@ -21,11 +22,13 @@ struct MeshTags {
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
     private static let claimKey: String = "held"
+    fileprivate static let neverVoteKey: String = "nv"
 
     init(_ configuration: DaemonConfiguration) {
         api = configuration.apiPort
         raft = configuration.raftPort
         fencingTime = configuration.control.fencing.lease + configuration.control.fencing.killMargin
+        neverVotes = configuration.neverVotes
     }
 
     /// Nil when a peer tells no usable ports.
@@ -37,6 +40,7 @@ struct MeshTags {
         self.raft = raft
         fencingTime = tags[Self.fencingKey].flatMap { Int64($0) }.map(Span.milliseconds)
         addressTerm = tags[Self.addressKey].flatMap { UInt64($0) }
+        neverVotes = tags[Self.neverVoteKey] != nil
         addressClaim = tags[Self.claimKey].flatMap(AddressClaim.init(tag:))
         announcedSubnets = (tags[Self.subnetsKey] ?? "").split(separator: ",")
             .compactMap { IPv4Network(String($0)) }
@@ -47,10 +51,16 @@ struct MeshTags {
         tags[GossipMember.largeTablesTag] = "1"
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
+        if neverVotes { tags[Self.neverVoteKey] = "1" }
         if !announcedSubnets.isEmpty, let addressClaim {
             tags[Self.claimKey] = addressClaim.tag
             tags[Self.subnetsKey] = announcedSubnets.map(\.description).joined(separator: ",")
         }
         return tags
     }
+}
+
+extension GossipMember {
+    /// Whether the node has `raft.neverVote`.
+    package var neverVotes: Bool { tags[MeshTags.neverVoteKey] != nil }
 }

@@ -61,6 +61,7 @@ extension DaemonConfiguration {
         api.version.platform = "linux/\(MachineFacts.hostArchitecture)"
         proxy.nodeAddress = machine.address
         bridge = machine.network.bridge
+        neverVotes = machine.raft.neverVote
         hasMoved = !identity.isCertified(for: machine)
     }
 

@@ -91,6 +91,7 @@ package struct DaemonRunner: Sendable {
         // Like it, these end with the process: they may be waiting for a disk or a peer.
         Task { await BackupWatch(shell, clusterID: identity.clusterID).run() }
         Task { await CredentialWatch(shell: shell).run() }
+        if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
         Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
         Systemd.notifyReady()
         logger.info(

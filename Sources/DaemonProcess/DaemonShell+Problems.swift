@@ -14,13 +14,18 @@ extension DaemonShell {
     var problems: [String: [HostProblem]] {
         [
             "disk": diskProblems, "fencing": fencingProblems, "certificates": certificateProblems,
-            "quorum": quorumProblems, "backup": backups.withLockedValue { $0.problems },
+            "quorum": quorumProblems + voterProblems,
+            "backup": backups.withLockedValue { $0.problems },
             "nftables": network.problems, "storage": StorageAgent.problems(storageReport),
         ]
     }
 
     /// Those with which the node should get no new Pods.
     var readinessProblems: [HostProblem] { diskProblems + fencingProblems + network.problems }
+
+    var voterProblems: [HostProblem] {
+        VoterWarning.all(of: core).map { HostProblem($0.message, fix: $0.fix, isError: false) }
+    }
 
     private var diskProblems: [HostProblem] {
         if core.raft.hasDiskFailed {

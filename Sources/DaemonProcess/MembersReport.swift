@@ -27,6 +27,7 @@ struct MembersReport {
             "address": known.map { .string($0.address.ip) } ?? .null,
             "status": known.map { .string("\($0.status)") } ?? "unknown",
             "role": .string(role(of: name)),
+            "neverVote": .bool(known?.neverVotes ?? false),
             "incarnation": known.map { .integer(Int64(clamping: $0.incarnation)) } ?? .null,
             "isSelf": .bool(isSelf),
             "localHealth": (isSelf ? core.gossip.healthScore : contact?.health)

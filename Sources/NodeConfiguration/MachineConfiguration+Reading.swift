@@ -121,6 +121,7 @@ extension MachineConfiguration {
             raft.port = try section.integer("port", or: raft.port, in: 1...65_535)
             raft.voters = try section.integer("voters", or: raft.voters, in: 1...7)
             try section.check("voters", raft.voters % 2 == 1, "must be an odd number")
+            raft.neverVote = try section.bool("neverVote", or: raft.neverVote)
             raft.heartbeatIntervalMilliseconds = try section.integer(
                 "heartbeatIntervalMilliseconds", or: raft.heartbeatIntervalMilliseconds,
                 in: 10...10_000)

@@ -87,6 +87,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var port = 7947
         /// How many machines vote; the rest follow the log. An odd number.
         package var voters = 3
+        /// This node stays a learner, and so never leads.
+        package var neverVote: Bool = false
         package var heartbeatIntervalMilliseconds = 100
         package var electionTimeoutMilliseconds = 500
         /// How a leader knows that what it answers is current: `readIndex` asks a majority for

@@ -8,6 +8,7 @@ package struct NodeDefaults: Sendable {
     package var name: String?
     package var address: String?
     package var isPatient: Bool = false
+    package var neverVotes: Bool = false
     package var tlsSANs: [String] = []
     package var labels: [String] = []
     package var taints: [String] = []
@@ -32,7 +33,8 @@ package struct NodeDefaults: Sendable {
         }
         let api: String = field("tlsSANs", tlsSANs)
         let node: String = field("labels", labels) + field("taints", taints) + (external ?? "")
-        return (api.isEmpty ? "" : "api:\n\(api)") + (node.isEmpty ? "" : "node:\n\(node)")
+        let raft: String = neverVotes ? "raft:\n    neverVote: true\n" : ""
+        return (api.isEmpty ? "" : "api:\n\(api)") + (node.isEmpty ? "" : "node:\n\(node)") + raft
     }
 
     /// For this machine.

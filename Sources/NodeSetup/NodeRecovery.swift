@@ -1,5 +1,6 @@
 import Base
 import ClusterAdmin
+import ClusterSetup
 import HostSystem
 package import NodeConfiguration
 
@@ -24,6 +25,7 @@ package struct NodeRecovery: Sendable {
             try services.whileDaemonIsStopped { try disk.run(at: .now) }
         } else if case let preview = try disk.preview(), !preview.isOnlyVoter {
             try await requireLostQuorum(preview)
+            try configuration.checkMayVote(to: "recover the cluster")
             say(description(of: preview))
             try confirm()
             // Nodes may have returned while the question was open.

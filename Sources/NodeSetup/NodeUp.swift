@@ -68,6 +68,9 @@ package struct NodeUp: Sendable {
             try text.map { try MachineConfiguration(yaml: $0, file: "the new \(path)") }
             ?? MachineConfiguration(contentsOf: path)
         if !isNew, !defaults.isEmpty { say("\(path) exists, and overrides the options.") }
+        if token == nil, !IdentityDirectory(dataDirectory: configuration.dataDirectory).exists {
+            try configuration.checkMayVote(to: "create a cluster")
+        }
         say("Checking this machine.")
         let report: DoctorReport = await Doctor(configuration, joining: token?.server).examine()
         if !report.problems.isEmpty { say(report.problemsText) }

@@ -71,13 +71,19 @@ extension RaftCore {
     /// A learner votes only when its vote would not hold the cluster up (thesis §4.2.1): its last
     /// round of catching up was fast, it is near the end of the log, and it answers.
     func isCaughtUp(_ peer: RaftProgress, at now: Instant) -> Bool {
-        peer.catchUp.isDone && log.lastIndex - peer.match <= UInt64(limits.promotionLagMax)
+        (peer.catchUp.isDone || peer.catchUp.isAtRest(for: limits.catchUpRest, at: now))
+            && log.lastIndex - peer.match <= UInt64(limits.promotionLagMax)
             && isAlive(peer, at: now)
     }
 
     /// Learners that could vote without holding the cluster up, by name.
     package func caughtUpLearners(at now: Instant) -> [MachineName] {
         peers.filter { $0.seat.isEmpty && isCaughtUp($0, at: now) }.map(\.name)
+    }
+
+    /// The other members that respond, and have every committed entry on their disks.
+    package func upToDateMembers(at now: Instant) -> [MachineName] {
+        peers.filter { $0.match >= commitIndex && isAlive($0, at: now) }.map(\.name)
     }
 
     /// Only an answer to this leader counts: one that was elected just now has missed nobody yet.

@@ -48,6 +48,8 @@ package struct RaftLimits: Equatable, Sendable {
     /// Rounds of catching up that a learner may take too long for, before it is marked as one
     /// that cannot follow. It keeps trying, and is not promoted before a round is fast.
     package var catchUpRoundsMax = 10
+    /// A learner that has had the whole log for so long is caught up, however slowly it got there.
+    package var catchUpRest: Span = .seconds(5)
     /// Bytes of entries kept behind a snapshot for a member that answers and still needs them;
     /// beyond it the member gets the snapshot. Without them a member that receives a large snapshot
     /// under a load of writes would find each time that the entries behind it are gone.

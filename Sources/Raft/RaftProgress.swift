@@ -129,6 +129,12 @@ struct RaftCatchUp: Equatable, Sendable {
     private(set) var isDone = false
     /// Rounds in a row that were too slow.
     private(set) var slowRounds = 0
+    private var endedAt: Instant?
+
+    /// Without writes no further round begins, so a slow one would count for ever.
+    func isAtRest(for span: Span, at now: Instant) -> Bool {
+        !isOpen && endedAt.map { now - $0 >= span } == true
+    }
 
     mutating func noteSent(logEnd: UInt64, at now: Instant) {
         guard !isOpen else { return }
@@ -143,6 +149,7 @@ struct RaftCatchUp: Equatable, Sendable {
     ) -> Bool {
         guard isOpen, match >= target else { return false }
         isOpen = false
+        endedAt = now
         isDone = now - startedAt < roundMax
         slowRounds = isDone ? 0 : slowRounds + 1
         return !isDone

@@ -28,6 +28,7 @@ struct InitCommand: AsyncParsableCommand {
         let configuration = try machine.read()
         try IdentityDirectory(dataDirectory: configuration.dataDirectory)
             .checkFree(to: "create a cluster")
+        try configuration.checkMayVote(to: "create a cluster")
         // A place that cannot be written is noticed before there is a cluster.
         let folder = URL(fileURLWithPath: kubeconfig).deletingLastPathComponent()
         try? FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

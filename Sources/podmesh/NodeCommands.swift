@@ -58,6 +58,9 @@ struct UpCommand: AsyncParsableCommand {
     @Flag(help: "Use patient failure detection, for slow boards and Wi-Fi. Set it on all nodes.")
     var patient: Bool = false
 
+    @Flag(help: "Never vote or lead, for a board with an SD card beside servers. Needs --join.")
+    var neverVote: Bool = false
+
     func run() async throws {
         var token: JoinToken? = try self.token.map { try JoinToken(parsing: $0) }
         if let server { token?.server = server }
@@ -73,6 +76,7 @@ struct UpCommand: AsyncParsableCommand {
         var defaults: NodeDefaults = NodeDefaults(name: name, address: address, isPatient: patient)
         (defaults.tlsSANs, defaults.externalAddress) = (tlsSan, nodeExternalIp)
         (defaults.labels, defaults.taints) = (nodeLabel, nodeTaint)
+        defaults.neverVotes = neverVote
         let command: String = try await NodeUp(defaults: defaults, token: token) {
             remark("\($0)\n")
         }

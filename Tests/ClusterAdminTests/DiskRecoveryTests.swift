@@ -1,5 +1,6 @@
 import Base
 import ClusterAdmin
+import ClusterSetup
 import Disk
 import Foundation
 import HostSystem
@@ -50,6 +51,23 @@ import Testing
             if !isCut { break }
         }
         #expect(interruptions > 10)
+    }
+
+    @Test func `a node that never votes does not become the only member`() throws {
+        let folder = try formats.unpack("0.14.0")
+        var node = try node(in: folder)
+        node.raft.neverVote = true
+        let recovery = #expect(throws: ShellError.self) { try DiskRecovery(node).run(at: .now) }
+        #expect(try configMaps(in: node.dataDirectory) == all)
+        node.dataDirectory = "\(folder.path)/new"
+        let restore = #expect(throws: ShellError.self) { try SnapshotArchive.checkTarget(node) }
+        let creation = #expect(throws: ShellError.self) {
+            try ClusterCreation(configuration: node).create(at: .now)
+        }
+        for error in [recovery, restore, creation] {
+            #expect(error?.description.contains("raft.neverVote") == true)
+        }
+        withExtendedLifetime(folder) {}
     }
 
     @Test func `a full disk leaves the old state as it is`() throws {

@@ -37,9 +37,11 @@ extension JourneyTests {
                 """
                 podmesh reset --yes
                 rm /etc/podmesh/config.yaml
-                \(join) --node-ip \(network).12 --node-external-ip \(network).60 \
+                podmesh up --never-vote 2>&1 | grep 'would be the only voter'
+                \(join) --never-vote --node-ip \(network).12 --node-external-ip \(network).60 \
                     --tls-san API.test,*.lab.test --node-label disk=ssd --node-taint gpu:NoSchedule
                 """)
+            try await cluster.shell("machine-1", "podmesh members | grep learner,never-vote")
             for name in ["\(network).60", "api.test", "any.lab.test"] {
                 try await cluster.waitUntil(
                     "kubectl --server https://\(network).60:6443 --tls-server-name \(name) "

@@ -39,6 +39,16 @@ import Testing
         #expect(node.network.mtu == 1_492 && node.mesh.suspicionMilliseconds == 5_000)
     }
 
+    @Test func `a node votes unless it is told never to`() throws {
+        var defaults = NodeDefaults(address: "192.0.2.5", isPatient: true)
+        for neverVotes in [false, true] {
+            defaults.neverVotes = neverVotes
+            let text = try defaults.text(hostName: "a", links: links, routes: "[]")
+            let raft = try MachineConfiguration(yaml: text, file: "").raft
+            #expect(raft.neverVote == neverVotes && raft.electionTimeoutMilliseconds == 2_500)
+        }
+    }
+
     @Test func `a point-to-point address has an interface`() {
         let listing = "4: ppp0    inet 198.51.100.7 peer 203.0.113.1/32 scope global ppp0"
         #expect(MachineInterface(of: "198.51.100.7", in: listing)?.name == "ppp0")

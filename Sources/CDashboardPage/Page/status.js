@@ -68,7 +68,8 @@ function quorum({ link, members, observer, gossip }) {
     const title = `Quorum · can take ${count(up - needed, "more voter failure")}`;
     return [state("good", "✓", title), `${tally}.`];
   }
-  const hasSpare = up < voters.length && members.some((one) => one.role === "learner" && isUp(one));
+  const isSpare = (member) => member.role === "learner" && !member.neverVote && isUp(member);
+  const hasSpare = up < voters.length && members.some(isSpare);
   const outlook = hasSpare ? " A learner will replace a voter that stays down." : "";
   return [
     state("warning", "!", "Quorum · cannot take another voter failure"),

@@ -49,7 +49,8 @@ package struct Convergence {
                 return "\(machine.name) does not follow \(leader.name) in term \(leader.term)"
             }
         }
-        let odd = running.count % 2 == 1 ? running.count : running.count - 1
+        let eligible: Int = running.count { !$0.neverVotes }
+        let odd = eligible % 2 == 1 ? eligible : eligible - 1
         let wanted = min(world.votersWanted, odd)
         let votes = running.filter { leader.membership.voters.contains($0.name) }.count
         if votes < wanted { return "\(votes) live voters, \(wanted) wanted" }

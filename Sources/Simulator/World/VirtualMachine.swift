@@ -22,6 +22,9 @@ final class VirtualMachine {
     var life = 0
     /// Counts the boots of the machine.
     var boot = 0
+    /// Its configuration, which the daemon reads when it starts.
+    var neverVotes: Bool = false
+    var labels: [String: String] = [:]
     var isPowered = false
     var isPaused = false
     /// What it promised is lost: it left for good, or its disk is damaged. It never comes back

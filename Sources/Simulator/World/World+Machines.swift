@@ -140,6 +140,7 @@ extension World {
     func configuration(of machine: VirtualMachine) -> DaemonConfiguration {
         var kubelet = KubeletConfiguration(
             nodeName: machine.name.text, addresses: [machine.address])
+        kubelet.nodeLabels = machine.labels
         kubelet.clusterDNS = [machine.address]
         kubelet.acceptsPresentImages = true
         kubelet.podLogRoot = VirtualRuntime.podLogRoot
@@ -172,6 +173,7 @@ extension World {
             proxy: ServiceProxy.Configuration(
                 clusterCIDR: pods, serviceCIDR: Self.services),
             clusterDomain: "cluster.local")
+        daemon.neverVotes = machine.neverVotes
         // The Stores of these clusters are small, and new controllers shall take several steps.
         if sharing == nil {
             daemon.limits.controlLoadMax = 16

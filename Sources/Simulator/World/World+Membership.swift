@@ -1,7 +1,8 @@
 package import Base
-import Daemon
+package import Daemon
 import Gossip
 import Kubelet
+import Objects
 import Raft
 
 /// Machines that join, leave, and take the place of others.
@@ -21,6 +22,31 @@ extension World {
     package var voters: [Int] {
         guard let leader, let membership = machines[leader].core?.raft.membership else { return [] }
         return membership.voters.compactMap { numbers[$0] }.sorted()
+    }
+
+    /// Sets `raft.neverVote` for the daemon's next start.
+    package func setNeverVote(_ neverVotes: Bool, on number: Int) {
+        machines[number].neverVotes = neverVotes
+    }
+
+    /// Sets the zone with which the node registers.
+    package func setZone(_ zone: String, of number: Int) {
+        machines[number].labels["topology.kubernetes.io/zone"] = zone
+    }
+
+    /// Whether the node votes or leads, by its own log.
+    package func hasVote(_ number: Int) -> Bool {
+        guard let raft = machines[number].core?.raft else { return false }
+        return raft.role != .follower || raft.membership.isVoter(raft.name)
+    }
+
+    /// Does what the shell of version 0.15 does at its start.
+    package func announceVersion(of number: Int) {
+        give(.kubelet(.nodeAnnotation(Node.versionAnnotation, "0.15.0")), to: machines[number])
+    }
+
+    package func voterWarnings(of number: Int) -> [VoterWarning] {
+        machines[number].core.map(VoterWarning.all) ?? []
     }
 
     /// The daemon is told to end in order (SIGTERM).
