@@ -93,6 +93,7 @@ var targets: [Target] = [
     library("Gossip", uses: ["Base", "CSodium"]),
     library("Raft", uses: ["Base"]),
     library("Store", uses: ["Base"]),
+    library("LogCompression", uses: ["CZlib", "Raft", "Store"]),
     library("APIResources", uses: ["APITypes", "Expressions", "Store"]),
     library("APIServer", uses: ["APIResources"]),
     library("Control", uses: ["Objects"]),
@@ -101,7 +102,7 @@ var targets: [Target] = [
     library("ReplicatedStorage", uses: ["Objects"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
     library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
-    library("Simulator", uses: ["Daemon"], with: [unwatchedAccesses]),
+    library("Simulator", uses: ["Daemon", "LogCompression"], with: [unwatchedAccesses]),
 
     // Shells: they do the I/O.
     library("HostSystem", uses: ["Kubelet", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
@@ -120,7 +121,7 @@ var targets: [Target] = [
     library(
         "HTTP",
         uses: ["CZlib", "NIOHTTP2", "NIOTLS", "NIOWebSocket", "NodeMetrics", "OutboundHTTP", "PKI"]),
-    library("PeerTransport", uses: ["HTTP"]),
+    library("PeerTransport", uses: ["HTTP", "LogCompression"]),
     library("HostNetwork", uses: ["HTTP", "NodeConfiguration"]),
     library("ClusterSetup", uses: ["NodeConfiguration", "PKI"]),
     library(
@@ -158,6 +159,7 @@ var targets: [Target] = [
     tests("Gossip", uses: ["Gossip"]),
     tests("Raft", uses: ["Raft"]),
     tests("Store", uses: ["Store"]),
+    tests("LogCompression", uses: ["LogCompression"]),
     tests("APISchema", uses: ["APIResources"]),
     tests("APIResources", uses: ["APIResources"], exclude: ["Fixtures"]),
     tests("APIServer", uses: ["APIServer"], exclude: ["Fixtures"]),

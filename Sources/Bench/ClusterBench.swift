@@ -7,14 +7,16 @@ import Simulator
 package struct ClusterBench: Sendable {
     private let sizes: [Int]
     private let podsPerNode: Int
+    private let megabitsPerSecond: Int
     private let seed: UInt64
 
-    private static let repairSecondsMax: Double = 3
+    private static let bytesPerPodMax: Double = 12_000
     private static let idleSpan: Span = .seconds(2)
 
-    package init(sizes: [Int], podsPerNode: Int, seed: UInt64) {
+    package init(sizes: [Int], podsPerNode: Int, megabitsPerSecond: Int, seed: UInt64) {
         self.sizes = sizes
         self.podsPerNode = podsPerNode
+        self.megabitsPerSecond = megabitsPerSecond
         self.seed = seed
     }
 
@@ -41,40 +43,50 @@ package struct ClusterBench: Sendable {
     ) throws -> (any Sendable)? {
         let trial: ScaleTrial = try ScaleTrial(
             seed: seed, nodes: nodes, deployments: nodes * podsPerNode / ScaleTrial.replicas,
-            cpuTime: Self.cpuTime, tell: { tellProgress("\($0)…") })
+            bitsPerSecond: megabitsPerSecond * 1_000_000, cpuTime: Self.cpuTime,
+            tell: { tellProgress("\($0)…") })
         table.append(Figure("\(nodes) nodes: Pods", .count, Double(trial.runningPods)))
         if let rejection = trial.rejection {
             notes.append("Node \(nodes + 1) is rejected: \(rejection)")
         }
-        let idle: NodeUsage? = trial.idle(for: Self.idleSpan)
+        let idle: ScaleTrial.Load = try trial.idle(for: Self.idleSpan)
         let seconds: Double = Self.idleSpan.seconds
         table.append(
             Figure(
                 "    idle: the leader's CPU, each second", .milliseconds,
-                idle.map { $0.cpu.seconds * 1_000 / seconds }))
+                idle.leader.cpu.seconds * 1_000 / seconds))
         table.append(
             Figure(
-                "        sent, each second", .bytes, idle.map { Double($0.bytesSent) / seconds }))
+                "        sent, each second", .bytes, Double(idle.leaderLink.bytesSent) / seconds))
         tellProgress("killing a learner…")
-        append(try trial.kill(leader: false), of: "a learner", to: &table)
+        append(try trial.kill(leader: false), of: "a learner", among: nodes, to: &table)
         tellProgress("killing the leader…")
-        append(try trial.kill(leader: true), of: "the leader", to: &table)
+        append(try trial.kill(leader: true), of: "the leader", among: nodes, to: &table)
         return trial.leaderState
     }
 
-    private func append(_ repair: ScaleTrial.Repair, of victim: String, to table: inout FigureTable)
-    {
-        let usage: NodeUsage = repair.usage
+    private func append(
+        _ repair: ScaleTrial.Repair, of victim: String, among nodes: Int,
+        to table: inout FigureTable
+    ) {
+        let (usage, link): (NodeUsage, LinkTraffic) = (repair.load.leader, repair.load.leaderLink)
+        let pods: Double = Double(repair.lostPods)
         let figures: [Figure] = [
             Figure(
                 "    \(victim) dies with \(repair.lostPods) Pods: repaired after", .seconds,
-                repair.duration.seconds, bound: .atMost(Self.repairSecondsMax)),
+                repair.duration.seconds, bound: .atMost(nodes <= 100 ? 2 : 4)),
             Figure("        detected after", .seconds, repair.detection.seconds),
             Figure("        the leader's CPU", .milliseconds, usage.cpu.seconds * 1_000),
             Figure("        its longest step", .milliseconds, usage.longestStep.seconds * 1_000),
             Figure("        messages sent", .count, Double(usage.messagesSent)),
-            Figure("        bytes sent", .bytes, Double(usage.bytesSent)),
-            Figure("        which at 1 Gbit/s take", .seconds, Double(usage.bytesSent) * 8 / 1e9),
+            Figure("        bytes sent", .bytes, Double(link.bytesSent)),
+            Figure(
+                "        longest wait for a link", .milliseconds, link.longestWait.seconds * 1_000),
+            Figure("        for each Pod: writes", .count, Double(repair.writes) / pods),
+            Figure(
+                "            bytes to each node", .bytes,
+                Double(repair.load.bytesToEachNode) / pods,
+                bound: .atMost(Self.bytesPerPodMax)),
         ]
         for figure in figures { table.append(figure) }
     }
@@ -85,7 +97,7 @@ package struct ClusterBench: Sendable {
         return heap.uordblks + heap.hblkhd
     }
 
-    private static func cpuTime() -> Span {
+    static func cpuTime() -> Span {
         var time: timespec = timespec()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
         return .seconds(Int64(time.tv_sec)) + .nanoseconds(Int64(time.tv_nsec))

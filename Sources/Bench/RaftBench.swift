@@ -114,7 +114,8 @@ package struct RaftBench: Sendable {
         try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
         let ours = try BenchNetwork(count: count + 1, prefix: "podmesh-bench")
         let theirs = try BenchNetwork(count: count + 1, prefix: "podmesh-bench-peer")
-        let podmesh = try await PodmeshServers(count: count, network: ours, folder: own)
+        let podmesh = try await PodmeshServers(
+            count: count, network: ours, folder: own, flags: ["--accept-store-calls"])
         defer { podmesh.stop() }
         let peer = try await EtcdServers(
             program: etcd, count: count, network: theirs, folder: own)

@@ -28,7 +28,10 @@ struct PodmeshServers: RaftServers {
     private static let raftPort = 7947
 
     /// - Parameter founder: the number of the first of its machines in the network.
-    init(count: Int, from founder: Int = 0, network: BenchNetwork, folder: String) async throws {
+    init(
+        count: Int, from founder: Int = 0, network: BenchNetwork, folder: String,
+        flags: [String] = []
+    ) async throws {
         self.folder = folder
         self.founder = founder
         let (program, machines) = (try ChildProcess.ownProgram(), founder..<founder + count)
@@ -39,7 +42,8 @@ struct PodmeshServers: RaftServers {
             return try ChildProcess.run(command.program, command.arguments)
         }
         func start(_ number: Int) throws -> ChildProcess {
-            let command = network.command(number, program, ["run", "--config", config(number)])
+            let command = network.command(
+                number, program, ["run", "--config", config(number)] + flags)
             return try ChildProcess(
                 command.program, command.arguments, log: "\(folder)/\(number)/console.log")
         }

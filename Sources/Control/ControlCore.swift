@@ -17,6 +17,8 @@ package struct ControlCore: Sendable {
     var random: Random
     package internal(set) var state: ClusterState
     package internal(set) var isLeading = false
+    /// The cache follows the Store, although this node does not lead.
+    private var isStandby: Bool = false
     /// Everything that the Store holds is known.
     var isSynced = false
 
@@ -96,6 +98,7 @@ package struct ControlCore: Sendable {
         _ input: ControlInput, at now: Instant, into out: inout Outbox<ControlEffect>
     ) {
         switch input {
+        case .standby: onStandby()
         case .started: onStarted(now)
         case .loaded(let objects): onLoaded(objects)
         case .synced: onSynced()
@@ -149,16 +152,22 @@ package struct ControlCore: Sendable {
         }
     }
 
-    private mutating func onStarted(_ now: Instant) {
+    private mutating func onStandby() {
         onStopped()
+        isStandby = true
+    }
+
+    private mutating func onStarted(_ now: Instant) {
+        if isStandby { unreviewed = state.allKeys } else { onStopped() }
+        isStandby = false
         isLeading = true
         state.beginLeading(at: now)
     }
 
     private mutating func onLoaded(_ objects: [(ObjectKey, StoredObject)]) {
-        guard isLeading else { return }
+        guard isLeading || isStandby else { return }
         for (key, object) in objects { _ = state.apply(key, object) }
-        unreviewed += objects.map(\.0)
+        if isLeading { unreviewed += objects.map(\.0) }
     }
 
     private mutating func onSynced() {
@@ -196,6 +205,7 @@ package struct ControlCore: Sendable {
     private mutating func onStopped() {
         unreviewed = []
         isLeading = false
+        isStandby = false
         isSynced = false
         state.reset()
         queue = WorkQueue()
@@ -215,12 +225,12 @@ package struct ControlCore: Sendable {
     }
 
     private mutating func onChanged(_ changes: [(ObjectKey, StoredObject?)]) {
-        guard isLeading else { return }
+        guard isLeading || isStandby else { return }
         for (key, object) in changes {
             let change = object.map { state.apply(key, $0) } ?? state.remove(key)
             guard let change else { continue }
             seenRevision = max(seenRevision, change.new?.resourceVersion ?? 0)
-            if isSynced { markDirty(change) } else { unreviewed.append(key) }
+            if isSynced { markDirty(change) } else if isLeading { unreviewed.append(key) }
         }
     }
 

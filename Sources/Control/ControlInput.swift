@@ -3,8 +3,11 @@ package import Objects
 
 /// What happened, as ``ControlCore`` sees it.
 package enum ControlInput: Sendable {
+    /// This node may lead soon. It is told the Store as a leader is, and decides nothing.
+    case standby
     /// This machine became the Raft leader and has applied everything that earlier leaders
     /// committed. What the Store holds is told in parts; commits meanwhile are told as changes.
+    /// What a standby was told is not told again.
     case started
     /// More of what the Store holds.
     case loaded([(ObjectKey, StoredObject)])

@@ -81,8 +81,8 @@ package struct DaemonLimits: Sendable, Equatable {
     package var requestTimeout = Span.seconds(30)
     /// How long a controller's or kubelet's write may wait before it is told to retry.
     package var writeTimeout = Span.seconds(10)
-    /// After this a command that was not seen in the log is proposed again; the Store knows a
-    /// repetition by its identifier.
+    /// After this a command that was not seen in the log is proposed again, if
+    /// ``ProposalBackOff`` agrees; the Store knows a repetition by its identifier.
     package var proposalRepeat = Span.milliseconds(700)
     /// How long a read waits for a revision that the client saw elsewhere.
     package var revisionWait = Span.seconds(3)
@@ -116,6 +116,12 @@ package struct DaemonLimits: Sendable, Equatable {
     package var servicesSilenceMax = Span.seconds(5)
     /// Documents that new controllers are told of in one step.
     package var controlLoadMax = 256
+    /// Objects in the Store from which on every voter keeps the controllers' cache loaded.
+    package var standbyObjectsMin: Int = 4_096
+    /// Rows of the assignment table that a new leader compares with the Store in one step.
+    package var rowReviewMax: Int = 4_096
+    /// Members from which on the log is compressed. Among three, that costs more than it saves.
+    package var compressionMembersMin: Int = 4
     /// Pods that new policies are told of in one step.
     package var policyLoadMax = 256
     /// Turns of the loop between sibling cores in one step; more means a loop without end.

@@ -15,9 +15,24 @@ extension DaemonCore {
     /// A new leader repeats what the table should say; rows that it says already are no news.
     mutating func republishAssignments(at now: Instant) {
         publisher.rowBytesMax = rowBytesMax
+        rowReview.begin(gossip.table.liveKeys + publisher.keys)
+        reviewRows(at: now)
+    }
+
+    mutating func reviewRows(at now: Instant) {
+        guard !rowReview.isDone else { return }
         let revision: UInt64 = store.snapshot.revision.number
-        let keys: Set<AssignmentKey> = Set(gossip.table.liveKeys + publisher.keys)
+        var review: RowReview = rowReview
+        rowReview = RowReview()
+        let keys: Set<AssignmentKey> = review.checkPage(limit: configuration.limits.rowReviewMax) {
+            isNotable(publisher.entry(of: $0, revision: revision))
+        }
+        rowReview = review
         publish(keys.map { publisher.entry(of: $0, revision: revision) }, at: now)
+    }
+
+    private func isNotable(_ row: AssignmentEntry) -> Bool {
+        gossip.table[row.key]?.value != row.value || publisher.omittedEndpoints(of: row) > 0
     }
 
     /// Publishes the rows anew when the last node of version 0.13 has gone, or one has come.
@@ -38,9 +53,7 @@ extension DaemonCore {
 
     /// Gossips the rows that say something new, in the order of their keys.
     mutating func publish(_ rows: [AssignmentEntry], at now: Instant) {
-        let notable: [AssignmentEntry] = rows.filter {
-            gossip.table[$0.key]?.value != $0.value || publisher.omittedEndpoints(of: $0) > 0
-        }
+        let notable: [AssignmentEntry] = rows.filter { isNotable($0) }
         for row in notable.sorted(by: { $0.key < $1.key }) {
             if gossip.table[row.key]?.value != row.value { stepGossip(.publish(row), at: now) }
             let omitted: Int = publisher.omittedEndpoints(of: row)

@@ -27,7 +27,7 @@ extension DaemonCore {
         isAddressStale = true
         switch leadership.onRoleChanged(isLeader: raft.role == .leader, lastIndex: raft.lastIndex) {
         case .elected: beginControlling(at: now)
-        case .deposed(let wasControlling): if wasControlling { stopControlling(at: now) }
+        case .deposed: stopControlling(at: now)
         case .unchanged: break
         }
     }
@@ -37,15 +37,33 @@ extension DaemonCore {
         guard leadership.beginControlling(appliedIndex: store.appliedIndex) else { return }
         // Nobody knows more than a leader that has applied the first entry of its own.
         api.hasBeenCurrent = true
-        publisher = AssignmentPublisher()
         stepControl(.wallTime(wallTime), at: now)
         if let keyring = identities.keyring {
             stepControl(.authorities(keyring.trustedPEM), at: now)
         }
         stepControl(.started, at: now)
         perform(liveness.beginLeading(at: now), at: now)
-        loadControl(at: now)
+        if leadership.isLoading { loadControl(at: now) } else { onControlLoaded(at: now) }
         membership.lookAgain(at: now)
+    }
+
+    /// Starts or drops the cache of a follower.
+    mutating func reviewStandby(at now: Instant) {
+        guard leadership.isFollowing else { return }
+        guard raft.membership.isVoter(configuration.name) else {
+            if leadership.hasCache { dropControlCache(at: now) }
+            return
+        }
+        guard !leadership.hasCache, store.snapshot.count >= configuration.limits.standbyObjectsMin
+        else { return }
+        leadership.beginLoading()
+        stepControl(.standby, at: now)
+    }
+
+    mutating func dropControlCache(at now: Instant) {
+        leadership.dropCache()
+        (publisher, rowReview) = (AssignmentPublisher(), RowReview())
+        stepControl(.stopped, at: now)
     }
 
     /// Tells the controllers the next part of what the Store holds; a small Store at once. Commits
@@ -72,6 +90,10 @@ extension DaemonCore {
         stepControl(.loaded(objects), at: now)
         guard page.isLast else { return }
         guard !page.isDefinitions else { return loadControl(at: now) }
+        if leadership.isControlling { onControlLoaded(at: now) }
+    }
+
+    private mutating func onControlLoaded(at now: Instant) {
         republishAssignments(at: now)
         stepControl(.synced, at: now)
     }
@@ -81,6 +103,6 @@ extension DaemonCore {
         liveness.stopLeading(at: now)
         api.lostNodes = []
         pending.removeControl()
-        stepControl(.stopped, at: now)
+        dropControlCache(at: now)
     }
 }

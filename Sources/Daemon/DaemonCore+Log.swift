@@ -34,7 +34,14 @@ extension DaemonCore {
         case .send(let name, let message):
             // A peer that the mesh does not know yet cannot be reached; Raft repeats.
             guard let address = raftAddress(of: name) else { return }
-            out.append(.sendRaft(to: name, address: address, message))
+            var compresses: Bool = false
+            if case .append = message,
+                raft.membership.voters.count + raft.membership.learners.count
+                    >= configuration.limits.compressionMembersMin
+            {
+                compresses = gossip[name]?.takesCompressedLog == true
+            }
+            out.append(.sendRaft(to: name, address: address, message, compresses: compresses))
         case .apply(let entries): apply(entries, at: now, into: &out)
         case .readReady(let ticket, let index):
             onReadReady(ticket, index)
@@ -113,12 +120,13 @@ extension DaemonCore {
             switch item {
             case .applied(let changes, let values, let finished):
                 onChanges(changes, values, at: now, into: &out)
-                beginControlling(at: now)
                 for command in finished { onFinished(command, at: now, into: &out) }
             case .contact(let instant):
                 stepKubelet(.contact(instant), at: now)
             }
         }
+        // Only now does a standby's cache hold all that the Store does.
+        beginControlling(at: now)
     }
 
     // MARK: Changes
@@ -139,8 +147,10 @@ extension DaemonCore {
             guard let key = objectKey(change.key), isRead(key, change.document) else { continue }
             let object = change.document.flatMap { Self.stored($0, value) }
             objects.append((key, object))
-            guard leadership.isControlling else { continue }
-            if key.resource == .apiServices, object == nil { forgetDiscovery(of: key.name) }
+            guard leadership.hasCache else { continue }
+            if leadership.isControlling, key.resource == .apiServices, object == nil {
+                forgetDiscovery(of: key.name)
+            }
             if key.resource == .customResourceDefinitions {
                 objects += follow(
                     definition: key, object?.json, revision: change.revision.number)
@@ -149,9 +159,9 @@ extension DaemonCore {
                 rows[entry.key] = entry
             }
         }
-        if leadership.isControlling { stepControl(.changed(objects), at: now) }
+        if leadership.hasCache { stepControl(.changed(objects), at: now) }
         // While the publisher does not know all, its rows may lack what others say.
-        if !leadership.isLoading { publish(Array(rows.values), at: now) }
+        if leadership.isControlling, !leadership.isLoading { publish(Array(rows.values), at: now) }
         let values = objects.map { ($0.0, $0.1?.json) }
         tellKubelet(values, at: now)
         updateNetwork(values, into: &out)
@@ -162,7 +172,7 @@ extension DaemonCore {
     /// kubelet cares for little of what other machines do, and to parse all of that would cost a
     /// machine that does not lead more than to apply it.
     private func isRead(_ key: ObjectKey, _ document: Document?) -> Bool {
-        guard !leadership.isControlling, let document, !isReadByPolicies(key) else { return true }
+        guard !leadership.hasCache, let document, !isReadByPolicies(key) else { return true }
         return switch key.resource {
         case .nodes, .services, .persistentVolumes: true
         case .pods: ownMention.isFound(in: document.bytes)
@@ -173,6 +183,7 @@ extension DaemonCore {
     /// The Store was replaced by the leader's: nothing known before counts.
     mutating func onStoreReplaced(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         endWatches(into: &out)
+        dropControlCache(at: now)
         identities = IdentityBook(store.snapshot)
         onIdentitiesChanged(at: now, into: &out)
         if observed.hasStarted {

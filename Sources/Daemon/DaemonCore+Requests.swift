@@ -318,7 +318,9 @@ extension DaemonCore {
         let command = Transaction.encode(id, body: body)
         proposals.append(RaftProposal(ticket: Ticket(sequence), bytes: command))
         return .committing(
-            PendingTable.Proposal(sequence: sequence, command: command, response: response))
+            PendingTable.Proposal(
+                sequence: sequence, command: command, response: response,
+                backOff: ProposalBackOff(term: raft.term)))
     }
 
     /// The refusal of a copy may come after what was proposed in the command's place; that one may
@@ -328,7 +330,7 @@ extension DaemonCore {
         into out: inout Outbox<DaemonEffect>
     ) {
         guard let number = pending.number(ofSequence: ticket.number),
-            let proposal = pending.proposal(number)
+            var proposal = pending.proposal(number)
         else { return }
         if rejection == .tooLarge {
             fail(number, Self.tooLarge, at: now, into: &out)
@@ -341,6 +343,7 @@ extension DaemonCore {
             return
         }
         // An earlier copy of the command may still be in a log, so the same one is repeated.
+        proposal.backOff.noteRejection()
         pending.setPhase(
             number, .committing(proposal), attention: now + configuration.limits.retryPause)
     }
@@ -405,12 +408,16 @@ extension DaemonCore {
                     evaluate(number, at: now, into: &out)
                 }
             case .committing(var proposal):
-                proposal.copies += 1
+                if proposal.backOff.repeats(
+                    bytes: proposal.command.count, term: raft.term, isLeader: raft.role == .leader)
+                {
+                    proposal.copies += 1
+                    proposals.append(
+                        RaftProposal(ticket: Ticket(proposal.sequence), bytes: proposal.command))
+                }
                 pending.setPhase(
                     number, .committing(proposal),
                     attention: now + configuration.limits.proposalRepeat)
-                proposals.append(
-                    RaftProposal(ticket: Ticket(proposal.sequence), bytes: proposal.command))
             case .awaitingRevision:
                 evaluate(number, at: now, into: &out)
             case .awaitingReadIndex, .awaitingIndex, .awaitingWebhooks:

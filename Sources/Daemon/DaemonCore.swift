@@ -43,6 +43,7 @@ package struct DaemonCore: Sendable {
     /// The machine is shutting down, or was removed from the cluster.
     var isDeparting: Bool = false
     var publisher = AssignmentPublisher()
+    var rowReview: RowReview = RowReview()
     var wallTime = WallTime(seconds: 0)
     var tickets = TicketCounter()
     var pending = PendingTable()
@@ -242,7 +243,7 @@ package struct DaemonCore: Sendable {
         consider(upkeep.deadline)
         consider(services.deadline)
         if leadership.isControlling { consider(control.deadline) }
-        if leadership.isLoading || policyState.load != nil { consider(.zero) }
+        if leadership.isLoading || policyState.load != nil || !rowReview.isDone { consider(.zero) }
         return earliest
     }
 
@@ -348,6 +349,8 @@ package struct DaemonCore: Sendable {
         if leadership.isControlling, let deadline = control.deadline, deadline <= now {
             stepControl(.wake, at: now)
         }
+        reviewRows(at: now)
+        reviewStandby(at: now)
         loadControl(at: now)
         loadPolicies()
         if let deadline = kubelet.deadline, deadline <= now { stepKubelet(.wake, at: now) }

@@ -35,7 +35,8 @@ package enum DaemonEffect: Sendable {
     case renewCertificates(IdentityBook.RenewalReason)
 
     // The log.
-    case sendRaft(to: MachineName, address: PeerAddress, RaftMessage)
+    /// `compresses` is set for an append to a node that can decompress it.
+    case sendRaft(to: MachineName, address: PeerAddress, RaftMessage, compresses: Bool)
     case persist(RaftPersist)
     /// Encode the Store and save it as the newest snapshot; answer `.snapshotSaved` or
     /// `.snapshotFailed`.

@@ -22,6 +22,7 @@ struct MeshTags {
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
     private static let claimKey: String = "held"
+    fileprivate static let compressionKey: String = "z"
     fileprivate static let neverVoteKey: String = "nv"
 
     init(_ configuration: DaemonConfiguration) {
@@ -49,6 +50,7 @@ struct MeshTags {
     var tags: [String: String] {
         var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
         tags[GossipMember.largeTablesTag] = "1"
+        tags[Self.compressionKey] = "1"
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
         if neverVotes { tags[Self.neverVoteKey] = "1" }
@@ -61,6 +63,8 @@ struct MeshTags {
 }
 
 extension GossipMember {
+    /// Versions before 0.15 drop compressed appends.
+    var takesCompressedLog: Bool { tags[MeshTags.compressionKey] != nil }
     /// Whether the node has `raft.neverVote`.
     package var neverVotes: Bool { tags[MeshTags.neverVoteKey] != nil }
 }

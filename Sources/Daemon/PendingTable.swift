@@ -47,6 +47,7 @@ struct PendingTable: Sendable {
         let command: [UInt8]
         /// What the client is told when it is committed; nil when that is not the end.
         let response: PendingResponse?
+        var backOff: ProposalBackOff
         /// How often it was handed to Raft.
         var copies = 1
     }

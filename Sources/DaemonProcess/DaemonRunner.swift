@@ -26,8 +26,12 @@ import Store
 /// Runs the daemon of one machine from its configuration until it is told to stop.
 package struct DaemonRunner: Sendable {
     private let configuration: MachineConfiguration
+    private let acceptsStoreCalls: Bool
 
-    package init(configuration: MachineConfiguration) { self.configuration = configuration }
+    package init(configuration: MachineConfiguration, acceptsStoreCalls: Bool) {
+        self.configuration = configuration
+        self.acceptsStoreCalls = acceptsStoreCalls
+    }
 
     /// How long the restart notice and the goodbye may take before the process ends anyway.
     private static let leaveTimeout = TimeAmount.seconds(4)
@@ -65,6 +69,7 @@ package struct DaemonRunner: Sendable {
         let shell = try makeShell(identity, in: directory, trust, health, logger)
         try await shell.prepareWatchdog()
         await shell.applyRevocations()
+        if acceptsStoreCalls { await shell.acceptStoreCalls() }
         let (runtime, network) = (shell.runtime, shell.network)
         let streams = ContainerStreams(
             runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: shell.jobs,
@@ -218,8 +223,8 @@ package struct DaemonRunner: Sendable {
             try await PeerLinks.listen(
                 address: configuration.address, port: configuration.raft.port, on: eventLoop,
                 trust: trust
-            ) { sender, frame, channel in
-                shell.assumeIsolated { $0.receiveFrame(frame, from: sender, on: channel) }
+            ) { sender, message, channel in
+                shell.assumeIsolated { $0.receive(message, from: sender, on: channel) }
             }
         }
         return links

@@ -29,7 +29,7 @@ extension DaemonShell {
         case .sendDatagram(let name, let address, let payload):
             for sealed in sealer.seal(payload, to: name) { datagrams?.send(sealed, to: address) }
         case .sendState(let name, let address, let payload):
-            links?.send([PeerFrame.stateKind] + payload, of: .state, to: name, at: address)
+            links?.send(state: payload, to: name, at: address)
         case .memberForgotten(let name): onMemberForgotten(name)
         case .nameConflict(let record):
             nameConflict = record
@@ -40,8 +40,8 @@ extension DaemonShell {
         case .identityAnswered(let ticket, let error): onIdentityAnswered(ticket, error)
         case .trustChanged: onTrustChanged()
         case .renewCertificates(let reason): renewCertificates(reason)
-        case .sendRaft(let name, let address, let message):
-            links?.send(RaftCodec.encode(message), to: name, at: address)
+        case .sendRaft(let name, let address, let message, let compresses):
+            links?.send(message, compresses: compresses, to: name, at: address)
         case .persist(let persist):
             metrics.willPersist(persist, at: .now)
             log.persist(persist)
@@ -64,7 +64,7 @@ extension DaemonShell {
         case .endWatch(let ticket): endWatch(ticket)
         case .openStream(let ticket, let target): openStream(ticket, target)
         case .issueToken(let ticket, let issue): issueToken(ticket, issue)
-        case .answerCall(let ticket, let answer): calls.end(ticket, answer)
+        case .answerCall(let ticket, let answer): calls?.end(ticket, answer)
         case .serveMetrics(let ticket, let page): serveMetrics(ticket, page)
         case .serveMachineLogs(let ticket, let path): serveMachineLogs(ticket, path)
         case .gatherUsage(let ticket, let query, let machines):

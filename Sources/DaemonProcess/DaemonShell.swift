@@ -101,7 +101,8 @@ actor DaemonShell {
     private nonisolated let mail = NIOLockedValueBox<[Mail]>([])
     /// What the watches are told in this turn.
     var watchPieces = WatchPieces()
-    var calls = CallTable()
+    /// Nil unless the daemon was started by a benchmark: store calls bypass the API.
+    var calls: CallTable?
     private var timer: Scheduled<Void>?
     private var armedAt: Instant?
     private var lastWallTime = Instant.zero
@@ -259,7 +260,7 @@ actor DaemonShell {
         outbox.recycle(&effects)
         watchPieces.send()
         links?.flush()
-        calls.flush()
+        calls?.flush()
     }
 
     private func publishView() {
@@ -295,31 +296,28 @@ actor DaemonShell {
         receive(.datagram(from: opened.sender, address: source, payload: opened.payload))
     }
 
-    /// A frame of a peer's link; one that is no Raft message, no state and no call is dropped.
-    func receiveFrame(_ frame: [UInt8], from sender: MachineName, on channel: any Channel) {
-        if frame.first == StoreCallCodec.callKind {
-            receiveCall(frame, on: channel)
-            return
-        }
-        if frame.first == PeerFrame.stateKind {
-            receive(.state(from: sender, payload: Array(frame.dropFirst())))
-            return
-        }
-        guard let message = try? RaftCodec.decode(frame) else {
+    func receive(_ message: PeerMessage, from sender: MachineName, on channel: any Channel) {
+        switch message {
+        case .raft(let message): receive(.raft(from: sender, message))
+        case .state(let payload): receive(.state(from: sender, payload: payload))
+        case .storeCall(let frame):
+            guard let (call, number) = try? StoreCallCodec.decodeCall(frame),
+                let ticket = calls?.begin(number, on: channel)
+            else { return reject("a raw store call", from: sender, on: channel) }
+            receive(.call(ticket, call))
+        case .malformed:
             logger.warning("dropped a malformed frame", metadata: ["peer": "\(sender)"])
-            return
+        case .corrupt(let error): reject("a corrupt append (\(error))", from: sender, on: channel)
         }
-        receive(.raft(from: sender, message))
     }
 
-    private func receiveCall(_ frame: [UInt8], on channel: any Channel) {
-        guard let (call, number) = try? StoreCallCodec.decodeCall(frame) else {
-            // Its answer could not be told from others; the caller must not wait for it.
-            channel.close(promise: nil)
-            return
-        }
-        receive(.call(calls.begin(number, on: channel), call))
+    private func reject(_ frame: String, from sender: MachineName, on channel: any Channel) {
+        logger.warning(
+            "rejected \(frame) and closed the connection", metadata: ["peer": "\(sender)"])
+        channel.close(promise: nil)
     }
+
+    func acceptStoreCalls() { calls = CallTable() }
 
     /// Knows a peer before the mesh does: from the join answer or from the disk.
     func learn(_ seeds: [GossipSeed]) {

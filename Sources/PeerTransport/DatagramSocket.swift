@@ -28,6 +28,7 @@ package final class DatagramSocket {
         receive: @escaping Receive
     ) async throws -> NIOLoopBound<DatagramSocket> {
         let channel = try await DatagramBootstrap(group: eventLoop)
+            .channelOption(SocketPriority.option, value: SocketPriority.urgent)
             .channelOption(.datagramVectorReadMessageCount, value: vector)
             .channelOption(
                 .recvAllocator,

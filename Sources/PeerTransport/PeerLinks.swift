@@ -1,24 +1,26 @@
 package import Base
-package import Daemon
+import Daemon
 import Glibc
 package import Gossip
 package import HTTP
+import LogCompression
 package import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
 import PKI
+package import Raft
 
 /// Carries the frames of the replicated log and of the mesh's exchange between machines over
-/// mutually authenticated TLS 1.3: an outgoing connection per peer for each, and whatever peers
-/// open to this machine.
+/// mutually authenticated TLS 1.3: an outgoing connection per peer for each ``PeerFrame/Kind``, and
+/// whatever peers open to this machine.
 ///
 /// Frames may be lost when a connection breaks or its queue is full; Raft repeats what matters, and
 /// the next exchange finds what differs. Confined to its event loop.
 package final class PeerLinks {
     /// `channel` is the link on which the frame came, for what is answered on it.
     package typealias Receive = @Sendable (
-        _ sender: MachineName, _ frame: [UInt8], _ channel: any Channel
+        _ sender: MachineName, _ message: PeerMessage, _ channel: any Channel
     ) -> Void
 
     private struct LinkKey: Hashable {
@@ -29,6 +31,7 @@ package final class PeerLinks {
     private let eventLoop: any EventLoop
     private let trust: MachineTrust
     private var links: [LinkKey: PeerLink] = [:]
+    private let compressor: LogCompressor = LogCompressor()
     /// Exchanges go to a random peer each, so a connection for one is seldom used again soon.
     private static let stateIdleMax = TimeAmount.seconds(30)
     /// Links with frames that are written and not sent.
@@ -80,24 +83,41 @@ package final class PeerLinks {
         _ = try await bootstrap.bind(host: address, port: port).get()
     }
 
-    /// Sends a frame to the peer at that address with the next ``flush()``, connecting first if
+    /// Sends a message to the peer at that address with the next ``flush()``, connecting first if
     /// need be.
     package func send(
-        _ frame: [UInt8], of kind: PeerFrame.Kind = .log, to peer: MachineName,
-        at address: PeerAddress
+        _ message: RaftMessage, compresses: Bool, to peer: MachineName, at address: PeerAddress
     ) {
+        link(for: PeerFrame.Kind(message), to: peer, at: address).send { window in
+            guard compresses, case .append(let append) = message else {
+                return RaftCodec.encode(message)
+            }
+            return compressor.frame(of: append, for: &window)
+        }
+    }
+
+    package func send(state: [UInt8], to peer: MachineName, at address: PeerAddress) {
+        link(for: .state, to: peer, at: address).send { _ in [PeerFrame.stateKind] + state }
+    }
+
+    /// The link, which the next ``flush()`` includes.
+    private func link(
+        for kind: PeerFrame.Kind, to peer: MachineName, at address: PeerAddress
+    ) -> PeerLink {
         eventLoop.preconditionInEventLoop()
         let key = LinkKey(peer: peer, kind: kind)
         if let link = links[key], link.address == address {
-            send(frame, over: link)
-            return
+            if !link.isUnsent { unsent.append(link) }
+            return link
         }
         links[key]?.close()
         if kind == .state { closeIdle() }
         let link = PeerLink(
-            peer: peer, address: address, eventLoop: eventLoop, trust: trust)
+            peer: peer, address: address, isUrgent: kind == .log, eventLoop: eventLoop,
+            trust: trust)
         links[key] = link
-        send(frame, over: link)
+        unsent.append(link)
+        return link
     }
 
     private func closeIdle() {
@@ -106,11 +126,6 @@ package final class PeerLinks {
             link.close()
             links[key] = nil
         }
-    }
-
-    private func send(_ frame: [UInt8], over link: PeerLink) {
-        if !link.isUnsent { unsent.append(link) }
-        link.send(frame)
     }
 
     /// Sends what has gathered on each link.
@@ -131,6 +146,7 @@ package final class PeerLinks {
 private final class PeerLink {
     let address: PeerAddress
     private let peer: MachineName
+    private let isUrgent: Bool
     private let eventLoop: any EventLoop
     private let trust: MachineTrust
     private var channel: (any Channel)?
@@ -140,6 +156,8 @@ private final class PeerLink {
     private var queue: [[UInt8]] = []
     private var queuedBytes = 0
     private var output = ByteBuffer()
+    /// Of the open connection, or of the one that the queue waits for.
+    private var window: LogWindow = LogWindow()
     private(set) var isUnsent = false
     private(set) var usedAt = NIODeadline.now()
     /// Bytes handed to the channel that its socket has not taken.
@@ -151,23 +169,27 @@ private final class PeerLink {
     private static let connectTimeout = TimeAmount.milliseconds(500)
     private static let retryDelay = TimeAmount.milliseconds(100)
 
-    init(peer: MachineName, address: PeerAddress, eventLoop: any EventLoop, trust: MachineTrust) {
+    init(
+        peer: MachineName, address: PeerAddress, isUrgent: Bool, eventLoop: any EventLoop,
+        trust: MachineTrust
+    ) {
         self.peer = peer
+        self.isUrgent = isUrgent
         self.address = address
         self.eventLoop = eventLoop
         self.trust = trust
     }
 
     /// Frames of one turn gather, so that they leave with one write and few TLS records.
-    func send(_ frame: [UInt8]) {
+    func send(_ encode: (inout LogWindow) -> [UInt8]) {
         isUnsent = true
         usedAt = .now()
-        if let channel, channel.isActive {
-            let waiting = unwrittenBytes + output.readableBytes
-            if waiting + frame.count <= Self.queuedBytesMax { output.writeFrame(frame) }
-            return
-        }
-        guard queuedBytes + frame.count <= Self.queuedBytesMax else { return }
+        let isOpen: Bool = channel?.isActive == true
+        if !isOpen, queue.isEmpty { window = LogWindow() }
+        let frame: [UInt8] = encode(&window)
+        let waiting: Int = isOpen ? unwrittenBytes + output.readableBytes : queuedBytes
+        guard waiting + frame.count <= Self.queuedBytesMax else { return window = LogWindow() }
+        guard !isOpen else { return output.writeFrame(frame) }
         queue.append(frame)
         queuedBytes += frame.count
         connect()
@@ -206,6 +228,7 @@ private final class PeerLink {
         ClientBootstrap(group: eventLoop)
             .connectTimeout(Self.connectTimeout)
             .channelOption(PeerLinks.userTimeout, value: PeerLinks.unconfirmedMax)
+            .channelOption(SocketPriority.option, value: isUrgent ? SocketPriority.urgent : 0)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try trust.secure(channel, to: peer) }
             }
@@ -238,6 +261,7 @@ private final class InboundFrameHandler: ChannelInboundHandler {
     private let receive: PeerLinks.Receive
     private var sender: MachineName?
     private var frames = LinkFrames()
+    private let decompressor: LogDecompressor = LogDecompressor()
 
     init(trust: MachineTrust, receive: @escaping PeerLinks.Receive) {
         self.trust = trust
@@ -257,7 +281,9 @@ private final class InboundFrameHandler: ChannelInboundHandler {
         frames.append(unwrapInboundIn(data))
         let channel = context.channel
         do throws(LinkFrames.TooLarge) {
-            while let frame = try frames.next() { receive(sender, frame, channel) }
+            while channel.isActive, let frame = try frames.next() {
+                receive(sender, PeerMessage(frame: frame, decompressor), channel)
+            }
         } catch {
             context.close(promise: nil)
         }

@@ -139,6 +139,7 @@ extension RaftCore {
     /// Whether the member's entries wait for an answer of its: because its window is full, or
     /// because they are few and others will join them (as in RFC 896).
     private func mustGather(position: Int) -> Bool {
+        if peers[position].state == .probe, peers[position].isLargeProbeOut { return true }
         let (count, bytes) = (peers[position].inFlight.count, peers[position].inFlight.bytes)
         if count >= limits.appendsInFlightMax || bytes >= limits.appendBytesInFlightMax {
             return true
@@ -154,6 +155,7 @@ extension RaftCore {
         peers[position].commitSent = max(peers[position].commitSent, min(commitIndex, last))
         if peers[position].state == .probe {
             peers[position].isPaused = true
+            if bytes > limits.repeatedProbeBytesMax { peers[position].isLargeProbeOut = true }
         } else if !append.entries.isEmpty {
             peers[position].next = last + 1
             peers[position].inFlight.append(lastIndex: last, bytes: bytes)

@@ -146,6 +146,10 @@ extension RaftCore {
             offset <= outgoing.offset + UInt64(limits.snapshotChunkBytes)
         else { return }
         outgoing.offset = offset
+        if !outgoing.isRepeated, (now - outgoing.sentAt) * 4 < patience(for: outgoing) {
+            outgoing.backOff = max(0, outgoing.backOff - 1)
+        }
+        outgoing.isRepeated = false
         peers[position].state = .snapshot(outgoing)
         readChunk(at: now, position: position, into: &out)
     }
@@ -154,10 +158,17 @@ extension RaftCore {
     mutating func resendSnapshot(
         at now: Instant, position: Int, into out: inout Outbox<RaftEffect>
     ) {
-        guard case .snapshot(let outgoing) = peers[position].state,
-            now - outgoing.sentAt >= configuration.electionTimeoutMin
+        guard case .snapshot(var outgoing) = peers[position].state, outgoing.ticket == nil,
+            now - outgoing.sentAt >= patience(for: outgoing)
         else { return }
+        outgoing.backOff = min(outgoing.backOff + 1, limits.snapshotBackOffMax)
+        outgoing.isRepeated = true
+        peers[position].state = .snapshot(outgoing)
         readChunk(at: now, position: position, into: &out)
+    }
+
+    private func patience(for outgoing: RaftOutgoingSnapshot) -> Span {
+        configuration.electionTimeoutMin * (1 << Int64(outgoing.backOff))
     }
 
     // MARK: Receiving

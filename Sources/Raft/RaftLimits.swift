@@ -14,6 +14,8 @@ package struct RaftLimits: Equatable, Sendable {
     /// Bytes of entries in appends without an answer; then entries gather, too. A single larger
     /// append still travels, alone.
     package var appendBytesInFlightMax = 8 * 1024 * 1024
+    /// Bytes of entries in a probe that is repeated whole; a larger one is repeated empty.
+    package var repeatedProbeBytesMax: Int = 4 * 1024
     /// Bytes of one command; a larger proposal is rejected as `.tooLarge`.
     package var commandBytesMax = 4 * 1024 * 1024
     /// Entries in the leader's log that are not committed; then proposals are `.overloaded`.
@@ -31,6 +33,8 @@ package struct RaftLimits: Equatable, Sendable {
     package var leaseRoundsMax = 64
     /// Bytes of a snapshot in one message.
     package var snapshotChunkBytes = 256 * 1024
+    /// How often the wait for a chunk's response doubles: to 8 s, enough for 256 kbit/s.
+    package var snapshotBackOffMax: Int = 4
     /// Bytes of a whole incoming snapshot; a larger one is refused.
     package var snapshotBytesMax = 1 << 36
     /// Applied entries since the last snapshot after which the next one is asked for.

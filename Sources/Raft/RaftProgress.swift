@@ -24,6 +24,9 @@ struct RaftProgress: Equatable, Sendable {
     var next: UInt64
     /// A probe is out; wait for its answer or for a heartbeat's.
     var isPaused = false
+    /// The probe is repeated without its entries. Heartbeats overtake it on a slow link, and each
+    /// of their responses would queue another copy.
+    var isLargeProbeOut: Bool = false
     var inFlight = RaftInflights()
     /// The commit index that the member was last told.
     var commitSent: UInt64 = 0
@@ -73,6 +76,7 @@ struct RaftProgress: Equatable, Sendable {
         state = .probe
         self.next = max(next, match + 1)
         isPaused = false
+        isLargeProbeOut = false
         inFlight.removeAll()
     }
 }
@@ -165,6 +169,11 @@ struct RaftOutgoingSnapshot: Equatable, Sendable {
     var ticket: Ticket?
     /// When the last chunk was asked for or sent.
     var sentAt: Instant
+    /// How often the wait for a chunk's response is doubled, so that a slow link is not filled with
+    /// copies. Each repetition adds one, and each prompt response takes one away.
+    var backOff: Int = 0
+    /// The chunk was repeated, so its response tells nothing of the link's speed (Karn).
+    var isRepeated: Bool = false
 }
 
 /// A snapshot on its way from the leader. Chunks of different leaders never mix: two machines

@@ -1,3 +1,4 @@
+import APIServer
 package import Base
 package import JSON
 package import Objects
@@ -137,7 +138,21 @@ package final class SimulatedCluster {
     }
 
     /// Sends a merge patch until it is acknowledged, while the world goes on.
-    package func patch(_ path: String, _ patch: JSON) { world.add(Patcher(path, patch)) }
+    package func patch(_ path: String, _ patch: JSON) {
+        let type: String = "application/merge-patch+json"
+        world.add(RepeatedRequest(request: Requests.write(.patch, path, patch, contentType: type)))
+    }
+
+    /// Does what `VolumeNotDetached` Events ask of the operator. Returns whether there were any.
+    func forceDeleteUnfencedPods() -> Bool {
+        let names: [String] = objects(.events).filter { $0["reason"] == "VolumeNotDetached" }
+            .compactMap { $0["involvedObject"]?["name"]?.string }
+        for name in names {
+            let query: String = "gracePeriodSeconds=0&fieldSelector=metadata.name%3D\(name)"
+            world.add(RepeatedRequest(request: Requests.delete(Requests.pods, query: query)))
+        }
+        return !names.isEmpty
+    }
 
     var namespaceObject: (path: String, body: JSON) {
         (

@@ -8,15 +8,18 @@ struct BenchClusterCommand: AsyncParsableCommand {
         commandName: "cluster",
         abstract: "Measure a large simulated cluster's leader, and the repair of a node's death.",
         discussion: """
-            Runs 50 and then 500 nodes with 100 Pods each in the simulator, and cuts the power of \
-            a learner and then of the leader. The voters' real CPU time counts as virtual time; \
-            bandwidth is unlimited. Takes about 8 minutes and 6 GB. See docs/performance.md.
+            Runs 100 and then 500 nodes with 100 Pods each in the simulator, and cuts the power of \
+            a learner and then of the leader. The voters' real CPU time counts as virtual time. \
+            Takes about 15 minutes and 6 GB. See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
 
     @Option(help: "Measure only a cluster of this many nodes; may be repeated.")
     var nodes: [Int] = []
+
+    @Option(help: "The speed of each node's link, in Mbit/s.")
+    var megabits: Int = 1_000
 
     @Option(help: "The seed of the simulation.")
     var seed: UInt64 = 1
@@ -29,51 +32,20 @@ struct BenchClusterCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--nodes must be from \(Self.nodesMin) to \(ApplicationTrial.nodesMax)")
         }
+        try validateLinkSpeed(megabits)
     }
 
     func run() async throws {
-        let sizes: [Int] = options.quick ? [50] : [50, ApplicationTrial.nodesMax]
+        let sizes: [Int] = options.quick ? [50] : [100, ApplicationTrial.nodesMax]
         let bench: ClusterBench = ClusterBench(
-            sizes: nodes.isEmpty ? sizes : nodes, podsPerNode: 100, seed: seed)
+            sizes: nodes.isEmpty ? sizes : nodes, podsPerNode: 100, megabitsPerSecond: megabits,
+            seed: seed)
         try await options.run(bench.run)
     }
 }
 
-struct BenchSchedulerCommand: AsyncParsableCommand {
-    static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "scheduler",
-        abstract: "Compare the Pods bound a second on 500 Nodes with kube-scheduler.",
-        discussion: """
-            Creates Nodes without kubelets and then 10,000 Pods through the API of a real daemon, \
-            and counts the bindings for up to 30 s. Does the same with kube-scheduler, once with \
-            its defaults and once without its limit of 50 requests a second. Needs root.
-            """)
-
-    @OptionGroup var options: BenchOptions
-
-    @Option(
-        help: ArgumentHelp(
-            "Compare with the Kubernetes servers in this directory.",
-            discussion: "kube-apiserver and kube-scheduler; etcd there or in PATH. Needs kubectl.",
-            valueName: "directory"), completion: .directory)
-    var kubernetes: String?
-
-    @Option(help: "A directory on the disk to measure; its contents are removed at the end.")
-    var directory: String = "/var/tmp"
-
-    /// A file with a ``SchedulingLoad``, for the process that the benchmark starts as its client.
-    @Option(help: .hidden)
-    var client: String?
-
-    func run() async throws {
-        if let client {
-            let load: SchedulingLoad = try JSONDecoder().decode(
-                SchedulingLoad.self, from: Data(contentsOf: URL(fileURLWithPath: client)))
-            let result: Data = try JSONEncoder().encode(await load.run())
-            return print(String(decoding: result, as: UTF8.self))
-        }
-        let bench: SchedulerBench = SchedulerBench(
-            isQuick: options.quick, directory: directory, kubernetes: kubernetes)
-        try await options.run(bench.run)
+private func validateLinkSpeed(_ megabits: Int) throws {
+    guard (1...100_000).contains(megabits) else {
+        throw ValidationError("--megabits must be from 1 to 100000")
     }
 }

@@ -83,8 +83,13 @@ struct RunCommand: AsyncParsableCommand {
 
     @OptionGroup var machine: ConfigurationOption
 
+    /// For `bench raft`, which compares the log with etcd's and so bypasses the API.
+    @Flag(help: .private)
+    var acceptStoreCalls: Bool = false
+
     func run() async throws {
-        try await DaemonRunner(configuration: machine.read()).run()
+        try await DaemonRunner(configuration: machine.read(), acceptsStoreCalls: acceptStoreCalls)
+            .run()
     }
 }
 

@@ -50,6 +50,37 @@ import Testing
         core.checkInvariants()
     }
 
+    @Test func `a standby decides nothing, and then what a leader that loads would`() {
+        func writes(_ inputs: [ControlInput]) -> [String] {
+            var core = ControlCore(configuration: configuration, random: Random(seed: 1))
+            var out = Outbox<ControlEffect>()
+            for input in inputs + [.wake] { core.step(input, at: .zero, into: &out) }
+            #expect(out.isEmpty && core.deadline == nil)
+            core.step(.synced, at: .zero, into: &out)
+            for _ in 0..<10 { core.step(.wake, at: .zero, into: &out) }
+            core.checkInvariants()
+            return out.take().compactMap { effect in
+                if case .write(_, .delete(let key, _, _, _)) = effect { key.name } else { nil }
+            }
+        }
+        // Each lacks its owner, and is collected.
+        let orphans = ["loaded", "deleted", "created"].map { name in
+            let (key, object) = pod(name, node: "", version: 1)
+            var json = object.json
+            json[path: ["spec", "nodeName"]] = nil
+            json[path: ["metadata", "ownerReferences"]] = [
+                ["apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "gone", "uid": "gone"]
+            ]
+            return (key, StoredObject(json))
+        }
+        let history: [ControlInput] = [
+            .loaded(Array(orphans[..<2])), .changed([(orphans[1].0, nil), orphans[2]]),
+        ]
+        #expect(writes([.standby] + history + [.started]) == ["created", "loaded"])
+        #expect(writes([.started] + history) == ["created", "loaded"])
+        #expect(writes([.standby] + history + [.stopped, .started]) == [])
+    }
+
     /// The value of a Pod is read from the text that the Store shares.
     @Test func aPodIsReadFromItsText() throws {
         let (key, object) = pod("a", node: "b", version: 7)

@@ -104,6 +104,23 @@ import Testing
         #expect(pair.machine.responses[Ticket(900)]?.code == 200)
     }
 
+    @Test func `a forwarded write is repeated less and less often, and soon for a new leader`()
+        throws
+    {
+        var pair = try Pair()
+        let command = try pair.updateTooLate(Ticket(900)).first.command
+        func copiesAfterPeriod() -> Int {
+            for _ in 0..<7 {
+                pair.follow()
+                pair.machine.wake(after: .milliseconds(100))
+            }
+            return pair.machine.forwarded.count { $0.command == command }
+        }
+        #expect((0..<8).map { _ in copiesAfterPeriod() } == [2, 2, 3, 3, 3, 3, 4, 4])
+        pair.term += 1
+        #expect(copiesAfterPeriod() == 5)
+    }
+
     @Test func `what a leader decides as it steps down is not sent to the next one`() throws {
         var pair = try Pair()
         let node = Key(group: "", resource: "nodes", name: "machine-3")

@@ -148,9 +148,9 @@ struct OneMachine {
                 case .persist(let persist):
                     unanswered.append(persist.persistence)
                     if isDiskAnswering { inputs += takeAnswers() }
-                case .sendRaft(_, _, .forwardProposal(let origin, let command)):
+                case .sendRaft(_, _, .forwardProposal(let origin, let command), _):
                     forwarded.append((origin, command))
-                case .sendRaft(_, _, .heartbeat(_, _, let newest, _)): round = newest
+                case .sendRaft(_, _, .heartbeat(_, _, let newest, _), _): round = newest
                 case .respond(let ticket, let response): responses[ticket] = response
                 case .barrierPassed(let ticket, let error): barriers[ticket] = error?.code ?? 200
                 case .watchBytes(let tickets, let bytes):

@@ -215,6 +215,19 @@ extension JourneyTests {
             _ = try await cluster.kubectl("delete", "secret,configmap", "audited")
         }
 
+        @Test func `a raw store call is rejected, even from a node`() async throws {
+            let called = try await Command(
+                arguments: [
+                    "python3", "\(cluster.root)/Tests/JourneyTests/Clients/store_call.py",
+                    "\(disk("machine-2"))/var/lib/podmesh/identity/identity.json",
+                    cluster.address(of: "machine-1"),
+                ]
+            ).run()
+            #expect(called.lines == ["0"], "\(called)")
+            let log = try await cluster.script("logs", "machine-1")
+            #expect(log.output.contains("rejected a raw store call"))
+        }
+
         @Test func `every Node has a Lease that is renewed`() async throws {
             let described = try await cluster.kubectl("describe", "node", "machine-2")
             #expect(!described.output.contains("Failed to get lease"), "\(described)")

@@ -25,8 +25,9 @@ import Testing
         case .daemonKill: world.endDaemon(number)
         case .pause: world.pause(number)
         }
-        // The attacher loses 3 s whenever it sends a request to the lost node.
-        let hasMoved = world.run(within: .seconds(40)) {
+        // The attacher would lose 3 s whenever it sent a request to the lost node.
+        world.avoidedByClients = number
+        let hasMoved = world.run(within: .seconds(15)) {
             world.writers(of: name).contains { $0 != home }
         }
         #expect(hasMoved, "\(cluster.pending)")

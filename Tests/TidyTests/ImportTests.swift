@@ -8,7 +8,7 @@ import Testing
     private static let cores =
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
-            "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage",
+            "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
         ]
 
     private static let shells = [
@@ -43,6 +43,7 @@ import Testing
         "Gossip": ["Base", "CSodium"],
         "Raft": ["Base"],
         "Store": ["Base"],
+        "LogCompression": ["Base", "CZlib", "Raft", "Store"],
         "APIResources": api,
         "APIServer": api + ["APIResources"],
         "Control": objects,

@@ -144,6 +144,13 @@ extension ClusterState {
         (keys[resource] ?? [:]).values.flatMap { $0 }.sorted()
     }
 
+    /// In an order that is the same on every node.
+    var allKeys: [ObjectKey] {
+        keys.sorted { $0.key < $1.key }.flatMap { _, namespaces in
+            namespaces.sorted { $0.key < $1.key }.flatMap { $0.value.sorted() }
+        }
+    }
+
     /// All objects in a namespace, of any type.
     package func keys(inNamespace namespace: String) -> [ObjectKey] {
         keys.values.flatMap { $0[namespace] ?? [] }.sorted()

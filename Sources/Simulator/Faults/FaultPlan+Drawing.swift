@@ -12,6 +12,9 @@ extension FaultPlan {
         case .season: drawSeason(&random)
         }
         faults.sort { $0.after < $1.after }
+        if length == .storm, random.chance(0.3) {
+            network.bitsPerSecond = (10 + random.below(90)) * 1_000_000
+        }
     }
 
     /// Every storm kills the leader and a member, in either order, sometimes both at once.

@@ -2,17 +2,10 @@ package import Base
 
 /// What one simulated node has used.
 package struct NodeUsage: Sendable {
-    /// Real CPU time of its cores; the shell's work, such as TLS, is not simulated.
+    /// Real CPU time of its cores and of compression; TLS and system calls are not simulated.
     package var cpu: Span = .zero
     package var longestStep: Span = .zero
-    /// Of Raft and gossip, without the headers of TLS, TCP and UDP.
-    package var bytesSent: Int = 0
     package var messagesSent: Int = 0
-
-    mutating func noteSent(_ bytes: [UInt8]) {
-        bytesSent += bytes.count
-        messagesSent += 1
-    }
 }
 
 /// Measures a node's steps by a real clock. Each then keeps the node busy for as long in virtual
@@ -31,5 +24,14 @@ extension VirtualMachine {
         meter.usage.longestStep = max(meter.usage.longestStep, used)
         self.meter = meter
         busyUntil = max(busyUntil, now + used)
+    }
+
+    /// Accounts for work on a step's effects, which follows the step.
+    func chargeSending(since start: Span?, at now: Instant) {
+        guard let start, var meter else { return }
+        let used: Span = meter.cpuTime() - start
+        meter.usage.cpu = meter.usage.cpu + used
+        self.meter = meter
+        busyUntil = max(busyUntil, now) + used
     }
 }

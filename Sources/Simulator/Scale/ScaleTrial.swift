@@ -1,14 +1,22 @@
 package import Base
 import Daemon
 import Gossip
-import JSON
-import Objects
+package import JSON
+package import Objects
 import Raft
 import Store
 
 /// A large cluster full of Pods, in which nodes lose their power. See ``PreparedCluster`` and
 /// ``SharedState`` for what is left out to make it fit.
 package final class ScaleTrial {
+    /// What the cluster has used in some time.
+    package struct Load: Sendable {
+        package let leader: NodeUsage
+        package let leaderLink: LinkTraffic
+        /// The mean of the other nodes that run.
+        package let bytesToEachNode: Int
+    }
+
     /// What followed a node's death.
     package struct Repair: Sendable {
         package let lostPods: Int
@@ -16,8 +24,10 @@ package final class ScaleTrial {
         package let detection: Span
         /// Until each lost Pod had a Ready replacement, and every node's assignment table said so.
         package let duration: Span
-        /// Of the leader, from the death until a second after the repair.
-        package let usage: NodeUsage
+        /// From the death until a second after the repair, or for as long as it was observed.
+        package let load: Load
+        /// Revisions of the Store in that time.
+        package let writes: Int
     }
 
     /// Each Deployment has so many, a Service, and a namespace of its own.
@@ -31,42 +41,45 @@ package final class ScaleTrial {
     ///
     /// - Parameter cpuTime: the CPU time of this thread, by which the voters are measured.
     package init(
-        seed: UInt64, nodes: Int, deployments: Int, cpuTime: @escaping () -> Span,
-        tell: (String) -> Void = { _ in }
+        seed: UInt64, nodes: Int, deployments: Int, bitsPerSecond: Int = 1_000_000_000,
+        cpuTime: @escaping () -> Span, tell: (String) -> Void = { _ in }
     ) throws(SimulationFailure) {
         world = World(seed: seed, machines: nodes, names: "node", isTraceKept: false)
         var prepared: PreparedCluster = PreparedCluster(world)
-        let names: [String] = (0..<deployments).map { "app-\($0)" }
+        let objects: [(Resource, JSON)] = (0..<deployments).flatMap(Self.application)
+        func create(_ resource: Resource) throws(SimulationFailure) {
+            try prepared.create(resource, objects.filter { $0.0 == resource }.map(\.1))
+            prepared.runControllers()
+        }
         tell("scheduling \(deployments * Self.replicas) Pods on \(nodes) nodes")
-        try prepared.create(.namespaces, names.map { ["metadata": ["name": .string($0)]] })
-        prepared.runControllers()
-        try prepared.create(.deployments, names.map(Self.deployment))
-        prepared.runControllers()
+        try create(.namespaces)
+        try create(.deployments)
         tell("starting the Pods")
         prepared.runKubelets()
-        try prepared.create(.services, names.map(Self.service))
-        prepared.runControllers()
+        try create(.services)
         tell("starting the daemons")
         try world.start(from: prepared)
         guard runningPods == deployments * Self.replicas else {
             throw SimulationFailure(.liveness, "only \(runningPods) Pods run")
         }
+        world.limitBandwidth(bitsPerSecond: bitsPerSecond)
         for number in world.voters {
             world.machines[number].meter = NodeMeter(cpuTime: cpuTime)
             world.slow(number, perInput: .nanoseconds(1))
         }
     }
 
-    private static func deployment(_ name: String) -> JSON {
+    /// A namespace, and a Deployment and a Service in it.
+    package static func application(_ number: Int) -> [(Resource, JSON)] {
+        let name: String = "app-\(number)"
         var deployment: JSON = Requests.deployment(name, replicas: replicas, image: "busybox")
-        deployment[path: ["metadata", "namespace"]] = .string(name)
-        return deployment
-    }
-
-    private static func service(_ name: String) -> JSON {
         var service: JSON = Requests.service(name, clusterIP: nil)
+        deployment[path: ["metadata", "namespace"]] = .string(name)
         service[path: ["metadata", "namespace"]] = .string(name)
-        return service
+        return [
+            (.namespaces, ["metadata": ["name": .string(name)]]), (.deployments, deployment),
+            (.services, service),
+        ]
     }
 
     private var leader: VirtualMachine? { world.leader.map { world.machines[$0] } }
@@ -79,15 +92,17 @@ package final class ScaleTrial {
         return leader?.core?.inspect { $0.limitRejection(of: name)?.message } ?? nil
     }
 
-    /// What the leader uses while nothing happens.
-    package func idle(for span: Span) -> NodeUsage? {
+    /// What is used while nothing happens.
+    package func idle(for span: Span) throws(SimulationFailure) -> Load {
         resetMeters()
         world.run(for: span)
-        return leader?.meter?.usage
+        return try load()
     }
 
-    /// Cuts the power of the leader, or of a learner.
-    package func kill(leader isLeader: Bool) throws(SimulationFailure) -> Repair {
+    /// Cuts the power of the leader, or of a learner, and runs for that span at least.
+    package func kill(
+        leader isLeader: Bool, observing span: Span = .zero
+    ) throws(SimulationFailure) -> Repair {
         let voters: [Int] = world.voters
         let learner: Int? = world.running.last { !voters.contains($0) }
         guard let number = isLeader ? world.leader : learner,
@@ -107,15 +122,29 @@ package final class ScaleTrial {
             return progress.isDone(in: world, leader: leader)
         }
         let duration: Span = world.now - start
-        world.run(for: .seconds(1))
-        guard isRepaired, world.violation == nil, let usage = leader?.meter?.usage else {
+        world.run(for: max(.seconds(1), span - duration))
+        guard isRepaired, world.violation == nil,
+            let last = leader?.core?.inspect({ $0.store.revision })
+        else {
             throw SimulationFailure(
                 .liveness,
                 world.violation
                     ?? "\(progress.unreplaced.count) of \(lostPods) Pods have no replacement")
         }
         return Repair(
-            lostPods: lostPods, detection: detection ?? duration, duration: duration, usage: usage)
+            lostPods: lostPods, detection: detection ?? duration, duration: duration,
+            load: try load(), writes: Int(last.number - revision.number))
+    }
+
+    private func load() throws(SimulationFailure) -> Load {
+        guard let leader, let usage = leader.meter?.usage else {
+            throw SimulationFailure(.liveness, world.violation ?? "no first voter leads")
+        }
+        let traffic: [LinkTraffic] = world.traffic
+        let others: [Int] = world.running.filter { $0 != leader.number }
+        return Load(
+            leader: usage, leaderLink: traffic[leader.number],
+            bytesToEachNode: others.reduce(0) { $0 + traffic[$1].bytesReceived } / others.count)
     }
 
     /// A copy of the leader's cores that can outlive the trial, to weigh it alone.
@@ -123,6 +152,7 @@ package final class ScaleTrial {
 
     private func resetMeters() {
         for node in world.machines { node.meter?.usage = NodeUsage() }
+        world.resetTraffic()
     }
 }
 

@@ -45,7 +45,7 @@ enum TraceDigest {
         case .memberChanged(let member):
             digest.mix(member.name.text)
             digest.mix(UInt64(member.status.rawValue))
-        case .sendRaft(let name, _, _): digest.mix(name.text)
+        case .sendRaft(let name, _, _, _): digest.mix(name.text)
         case .persist(let persist): digest.mix(persist.persistence.sequence)
         case .saveSnapshot(let metadata, _): digest.mix(metadata.index)
         case .writeSnapshot(_, _, let offset, let bytes):

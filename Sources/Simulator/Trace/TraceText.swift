@@ -80,7 +80,7 @@ enum TraceText {
         case .nameConflict(let record): "name taken by \(record.address)"
         case .left: "left"
         case .podsEnded: "pods ended"
-        case .sendRaft(let name, _, let message): "raft to \(name): \(words(message))"
+        case .sendRaft(let name, _, let message, _): "raft to \(name): \(words(message))"
         case .persist(let persist):
             "persist \(persist.persistence.sequence), \(persist.entries.count) entries"
         case .saveSnapshot(let metadata, _): "save snapshot \(metadata.index)"

@@ -15,7 +15,8 @@ enum Delivery {
     indirect case input(machine: Int, life: Int, DaemonInput)
     case datagram(from: Int, to: Int, [UInt8])
     /// A frame on a link; it is lost when the link broke since it was sent.
-    case frame(from: Int, to: Int, link: Int, PeerFrame)
+    case frame(from: Int, to: Int, link: Int, VirtualFrame)
+    case switching(VirtualSwitch.Event)
     /// The disk finished the batch under way.
     case synced(machine: Int, boot: Int)
     /// A whole snapshot became durable; its content is installed when the leader sent it.

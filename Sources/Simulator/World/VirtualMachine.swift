@@ -2,6 +2,7 @@ import Base
 import Daemon
 import Gossip
 import Kubelet
+import LogCompression
 import Services
 
 /// A machine: a daemon's core when it runs, and what stays when it does not.
@@ -40,6 +41,9 @@ final class VirtualMachine {
     var certificateExpiry: WallTime = VirtualClock.epoch + IdentityBook.certificateLifetime
     var trust: VirtualTrust = VirtualTrust()
     var front: VirtualFront = VirtualFront()
+    var compressor: LogCompressor = LogCompressor()
+    /// By the number of the node that they lead to.
+    var connections: [Int: CompressedConnection] = [:]
     var storageKeys: VirtualStorageKeys = VirtualStorageKeys()
     /// What is on its disk is not what was written.
     var isDamaged = false

@@ -15,17 +15,20 @@ package struct NetworkKnobs: Sendable {
     package var linkBreak = 0.0
     /// Whether a link under a partition keeps frames, as TCP does, or breaks.
     package var holdsFrames = false
+    /// Of each node's link; nil is unlimited. See ``VirtualSwitch``.
+    package var bitsPerSecond: Int?
 
     package init() {}
 }
 
-/// Datagrams may be lost, doubled and reordered. Frames of a link keep their order; a link
+/// Datagrams may be lost, doubled and reordered. Frames of one kind keep their order; a link
 /// can break, and then loses what was under way.
 struct VirtualNetwork {
     private struct Link {
         var number = 0
-        var lastArrival = Instant.zero
-        var held: [PeerFrame] = []
+        /// By ``PeerFrame/Kind``, each of which has a connection of its own.
+        var lastArrivals: InlineArray<3, Instant> = InlineArray(repeating: .zero)
+        var held: [VirtualFrame] = []
     }
 
     var knobs = NetworkKnobs()
@@ -90,6 +93,8 @@ struct VirtualNetwork {
         }
     }
 
+    func link(_ from: Int, _ to: Int) -> Int { links[from * count + to].number }
+
     func isCurrent(link number: Int, _ from: Int, _ to: Int) -> Bool {
         links[from * count + to].number == number
     }
@@ -111,7 +116,8 @@ struct VirtualNetwork {
     }
 
     mutating func send(
-        frame: PeerFrame, _ from: Int, _ to: Int, at now: Instant, into queue: inout DeliveryQueue
+        frame: VirtualFrame, _ from: Int, _ to: Int, at now: Instant,
+        into queue: inout DeliveryQueue
     ) {
         let index = from * count + to
         if cuts[index] {
@@ -123,8 +129,10 @@ struct VirtualNetwork {
         if happens(knobs.linkBreak, .linkBreak) { breakLink(from, to) }
         // A segment that is lost comes again after a retransmission, and holds up the others.
         let resent = happens(knobs.loss, .loss) ? Span.milliseconds(200) : .zero
-        let at = max(now + delay(from, to) + resent, links[index].lastArrival + .nanoseconds(1))
-        links[index].lastArrival = at
+        let kind: Int = frame.content.kind.rawValue
+        let earliest: Instant = links[index].lastArrivals[kind] + .nanoseconds(1)
+        let at = max(now + delay(from, to) + resent, earliest)
+        links[index].lastArrivals[kind] = at
         queue.add(.frame(from: from, to: to, link: links[index].number, frame), at: at)
     }
 

@@ -22,8 +22,8 @@ extension World {
             fail("\(machine.name) gives way to another machine of its name: \(record)")
         case .memberChanged(let member): onMemberChanged(member, machine)
         case .left: machine.hasSaidGoodbye = true
-        case .sendRaft(let name, let address, let message):
-            send(message, from: machine, to: peer(name, at: address.ip))
+        case .sendRaft(let name, let address, let message, let compresses):
+            send(message, compresses: compresses, from: machine, to: peer(name, at: address.ip))
         case .identityAnswered(let ticket, let error):
             onIdentityAnswered(ticket, error, on: machine)
         case .trustChanged: updateTrust(of: machine)
@@ -72,7 +72,8 @@ extension World {
         case .issuePodToken(let ticket, let issue): sign(issue, ticket, on: machine)
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
-        case .setRoutes, .setProxyRules, .zoneChanged, .podFenced, .guardMounts: break
+        case .podFenced: disturbances.fencedPods += 1
+        case .setRoutes, .setProxyRules, .zoneChanged, .guardMounts: break
         case .announceAddresses(let addresses): machine.announced = addresses
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1
@@ -147,29 +148,6 @@ extension World {
             at: now + .milliseconds(1))
     }
 
-    private func send(
-        _ message: RaftMessage, from machine: VirtualMachine, to peer: VirtualMachine?
-    ) {
-        let frame = RaftCodec.encode(message)
-        trace.bytes(frame)
-        if let rule = checkers.refusals.note(message, of: machine.name, at: now) { fail(rule) }
-        send(PeerFrame(.log, frame), from: machine, to: peer)
-    }
-
-    private func send(
-        _ frame: PeerFrame, from machine: VirtualMachine, to peer: VirtualMachine?
-    ) {
-        guard let peer else { return }
-        machine.meter?.usage.noteSent(frame.bytes)
-        network.send(frame: frame, machine.number, peer.number, at: now, into: &queue)
-    }
-
-    private func send(datagram: [UInt8], from machine: VirtualMachine, to peer: VirtualMachine?) {
-        guard let peer else { return }
-        machine.meter?.usage.noteSent(datagram)
-        network.send(datagram: datagram, machine.number, peer.number, at: now, into: &queue)
-    }
-
     /// Who receives what is sent to that address, if the seal is for him.
     private func peer(_ name: MachineName, at ip: String) -> VirtualMachine? {
         // Where machines are few, to compare their short names is faster than to hash one.
@@ -180,6 +158,7 @@ extension World {
     }
 
     func onMemberChanged(_ member: GossipMember, _ machine: VirtualMachine) {
+        if member.status == .suspect || member.status == .failed { disturbances.suspicions += 1 }
         if member.isLive {
             machine.peers[member.name] = GossipSeed(name: member.name, address: member.address)
         } else if let peer = numbers[member.name] {
@@ -283,6 +262,8 @@ extension World {
                     uid: end.podUID, container: end.name, exitCode: end.exitCode)
             }
         }
+        // The data's node may have been removed since the last look.
+        if !container.dataPaths.isEmpty { checkLocalData() }
         let rule =
             ContainerChecker.doubles(of: container.podName, on: machines)
             ?? volumeRule(starting: container, on: machine)

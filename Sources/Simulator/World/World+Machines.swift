@@ -4,6 +4,7 @@ import Control
 import Daemon
 import Gossip
 import Kubelet
+import LogCompression
 import Objects
 import Raft
 import Services
@@ -28,6 +29,8 @@ extension World {
     func startDaemon(_ machine: VirtualMachine) {
         guard machine.isPowered, !machine.isUp else { return }
         machine.life += 1
+        // What a slow machine has put off waited for a wake-up of the life before.
+        requeueBacklog(of: machine)
         machine.armedAt = nil
         machine.wallToldAt = nil
         do {
@@ -104,6 +107,7 @@ extension World {
         machine.core = nil
         machine.trust = VirtualTrust()
         machine.front = VirtualFront()
+        machine.compressor = LogCompressor()
         machine.isUp = false
         machine.life += 1
         machine.isPaused = false
@@ -145,6 +149,7 @@ extension World {
         kubelet.acceptsPresentImages = true
         kubelet.podLogRoot = VirtualRuntime.podLogRoot
         kubelet.limits.relistPeriod = kubelet.limits.relistPeriod * plan.times.lists
+        if plan.times.lists == 1 { kubelet.limits.quietRelistFactor = 5 }
         var gossip = GossipConfiguration()
         gossip.probeInterval = gossip.probeInterval * plan.times.mesh
         gossip.probeTimeout = gossip.probeTimeout * plan.times.mesh
@@ -177,6 +182,11 @@ extension World {
         // The Stores of these clusters are small, and new controllers shall take several steps.
         if sharing == nil {
             daemon.limits.controlLoadMax = 16
+            daemon.limits.rowReviewMax = 16
+            // Small clusters get leaders with a standby cache and compression, and without.
+            if machine.number % 3 != 2 {
+                (daemon.limits.standbyObjectsMin, daemon.limits.compressionMembersMin) = (0, 0)
+            }
             daemon.api.limits.scanObjectsMin = 4
         } else {
             // Nodes that share their state have no disk for a snapshot.

@@ -16,6 +16,10 @@ extension World {
         checkers.outages.noteEnd(of: number, at: now)
         trace.note("goes on", machine.name.text, at: now)
         machine.isPaused = false
+        requeueBacklog(of: machine)
+    }
+
+    func requeueBacklog(of machine: VirtualMachine) {
         let backlog = machine.backlog
         machine.backlog = []
         for delivery in backlog { queue.add(delivery, at: now) }

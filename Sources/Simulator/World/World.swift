@@ -21,6 +21,8 @@ package final class World {
     /// Machines by their names.
     var numbers: [MachineName: Int] = [:]
     var network: VirtualNetwork
+    /// Nil while bandwidth is unlimited.
+    var networkSwitch: VirtualSwitch?
     var workload: Workload
     /// Nil in a world without CSI volumes.
     var storage: VirtualStorage?
@@ -28,6 +30,8 @@ package final class World {
     var sharing: SharedState?
     var checkers = Checkers()
     var trace: Trace
+    /// A node to which clients send nothing, as behind a load balancer that has found it unhealthy.
+    package var avoidedByClients: Int?
     var documentsRead = DocumentsRead()
     /// Trouble that was hit, beside what the network and the disks count themselves.
     var coverage = FaultCoverage()
@@ -35,6 +39,7 @@ package final class World {
     /// What went wrong, in words, for the report.
     package internal(set) var faultsHit: [String] = []
     package internal(set) var steps = 0
+    package internal(set) var disturbances: Disturbances = Disturbances()
     /// Commands of operators on their way, by the tickets under which machines answer them.
     var identityTasks: [Ticket: IdentityTask] = [:]
     /// Far above the tickets under which machines renew their certificates.
@@ -68,6 +73,7 @@ package final class World {
         network = VirtualNetwork(machinesMax: machinesMax, random: Random(seed: random.next()))
         workload = Workload(random: Random(seed: random.next()))
         network.knobs = plan.network
+        if let bandwidth = plan.network.bitsPerSecond { limitBandwidth(bitsPerSecond: bandwidth) }
         for _ in 0..<count { addMachine() }
     }
 
@@ -170,6 +176,7 @@ package final class World {
                 .datagram(from: sender.name, address: address, payload: payload),
                 to: machines[to])
         case .frame(let from, let to, let link, let frame): deliver(frame, from, to, link)
+        case .switching(let event): networkSwitch?.handle(event, &network, at: now, into: &queue)
         case .synced(let number, let boot): finishSync(machines[number], boot)
         case .snapshotSynced(let number, let boot, let metadata, let bytes, let isInstall):
             let machine = machines[number]
@@ -194,21 +201,6 @@ package final class World {
         case .front(let number, let life, let event):
             if machines[number].life == life { handle(event, on: machines[number]) }
         case .fault(let fault): hit(fault)
-        }
-    }
-
-    private func deliver(_ frame: PeerFrame, _ from: Int, _ to: Int, _ link: Int) {
-        guard network.isCurrent(link: link, from, to),
-            acceptsFrame(from: machines[from], link: link, at: machines[to])
-        else { return }
-        let sender = machines[from].name
-        switch frame.kind {
-        case .state: give(.state(from: sender, payload: frame.bytes), to: machines[to])
-        case .log:
-            guard let message = try? RaftCodec.decode(frame.bytes) else {
-                return fail("a Raft message of \(sender) cannot be decoded")
-            }
-            give(.raft(from: sender, sharing?.shared(message) ?? message), to: machines[to])
         }
     }
 
@@ -327,7 +319,7 @@ extension Delivery {
             .containerEnds(let machine, _, _, _):
             machine
         case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes,
-            .storageKeyWritten, .front:
+            .storageKeyWritten, .front, .switching:
             nil
         }
     }

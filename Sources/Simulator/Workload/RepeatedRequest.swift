@@ -1,15 +1,10 @@
 import APIServer
 import Base
-import JSON
 
-/// Sends one merge patch until it is acknowledged.
-struct Patcher: Client {
-    private let request: APIRequest
+/// Sends one request until it is acknowledged.
+struct RepeatedRequest: Client {
+    let request: APIRequest
     var violation: String? { nil }
-
-    init(_ path: String, _ patch: JSON) {
-        request = Requests.write(.patch, path, patch, contentType: "application/merge-patch+json")
-    }
 
     mutating func on(_ signal: ClientSignal, _ context: inout ClientContext) -> ClientAction {
         switch signal {

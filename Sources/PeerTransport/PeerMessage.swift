@@ -1,0 +1,31 @@
+package import Base
+import Daemon
+import LogCompression
+package import Raft
+
+/// What a frame from another node holds.
+package enum PeerMessage: Sendable {
+    case raft(RaftMessage)
+    /// A message of gossip's anti-entropy.
+    case state([UInt8])
+    /// An encoded ``StoreCall``.
+    case storeCall([UInt8])
+    /// Perhaps a message of a later version.
+    case malformed
+    /// A compressed append that cannot be read. The connection's later ones depend on it.
+    case corrupt(DecodeError)
+
+    /// - Parameter decompressor: of the connection on which the frame came.
+    init(frame: [UInt8], _ decompressor: LogDecompressor) {
+        switch frame.first {
+        case StoreCallCodec.callKind: self = .storeCall(frame)
+        case PeerFrame.stateKind: self = .state(Array(frame.dropFirst()))
+        default:
+            do {
+                self = .raft(try decompressor.message(in: frame))
+            } catch {
+                self = frame.first == LogCompressor.frameKind ? .corrupt(error) : .malformed
+            }
+        }
+    }
+}
