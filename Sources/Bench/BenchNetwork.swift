@@ -6,7 +6,7 @@ package struct BenchNetwork: Sendable {
     /// The name of each namespace, in the order of the addresses.
     package let namespaces: [String]
     /// The namespace of the switch between them.
-    private let bridge: String
+    let bridge: String
 
     /// Out of the range that RFC 2544 sets aside for benchmarks.
     package static func address(_ number: Int) -> String { "198.18.77.\(11 + number)" }
@@ -64,9 +64,9 @@ package struct BenchNetwork: Sendable {
         return try JSONDecoder().decode(LoadResult.self, from: Data(text.utf8))
     }
 
-    private static let ip = "/usr/sbin/ip"
+    static let ip = "/usr/sbin/ip"
 
-    private static func run(in namespace: String, _ words: String) throws(BenchError) {
+    static func run(in namespace: String, _ words: String) throws(BenchError) {
         try ChildProcess.run(
             ip, ["-n", namespace] + words.split(separator: " ").map(String.init))
     }

@@ -39,9 +39,12 @@ final class PlainConnection {
         }
     }
 
-    func send(_ method: String, _ path: String, body: [UInt8] = []) throws {
+    func send(
+        _ method: String, _ path: String, body: [UInt8] = [],
+        contentType: String = "application/json"
+    ) throws {
         let head =
-            "\(method) \(path) HTTP/1.1\r\nHost: bench\r\nContent-Type: application/json\r\n"
+            "\(method) \(path) HTTP/1.1\r\nHost: bench\r\nContent-Type: \(contentType)\r\n"
             + "Content-Length: \(body.count)\r\n\r\n"
         let bytes = Array(head.utf8) + body
         var sent = 0

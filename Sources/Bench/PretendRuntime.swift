@@ -36,6 +36,9 @@ final class PretendRuntime: Sendable {
 
     private let state = Mutex(State())
 
+    /// - Parameter firstNumber: IDs and Pod addresses are counted from here.
+    init(firstNumber: Int = 0) { state.withLock { $0.number = UInt64(firstNumber) } }
+
     /// How many commands were run so far.
     var execs: Int { state.withLock { $0.execs } }
 

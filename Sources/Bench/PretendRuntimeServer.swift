@@ -9,8 +9,8 @@ struct PretendRuntimeServer: Sendable {
     let runtime: PretendRuntime
     private let channel: any Channel
 
-    init(at path: String) async throws {
-        let runtime = PretendRuntime()
+    init(at path: String, firstNumber: Int = 0) async throws {
+        let runtime = PretendRuntime(firstNumber: firstNumber)
         self.runtime = runtime
         channel = try await ServerBootstrap(group: NIOSingletons.posixEventLoopGroup)
             .childChannelInitializer { channel in
