@@ -84,7 +84,7 @@ struct BenchChurnCommand: AsyncParsableCommand {
         abstract: "Check that memory, file descriptors and disk use level off under change.",
         discussion: """
             Makes a million changes to Pods and Services on three daemons with a mock container \
-            runtime. Needs root and nftables; takes about 30 minutes. See docs/performance.md.
+            runtime. Needs root and nftables; takes about 45 minutes. See docs/performance.md.
             """)
 
     @OptionGroup var options: BenchOptions
