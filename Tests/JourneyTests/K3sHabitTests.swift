@@ -31,11 +31,12 @@ extension JourneyTests {
 
         @Test func `a node joins with names, labels, taints and an external address`() async throws
         {
+            try await cluster.administer("machine-2", "podmesh reset --yes")
+            // A token from before the node's removal would be rejected.
             let join = try await cluster.shell("machine-1", "podmesh up").trimmed
             try await cluster.administer(
                 "machine-2",
                 """
-                podmesh reset --yes
                 rm /etc/podmesh/config.yaml
                 podmesh up --never-vote 2>&1 | grep 'would be the only voter'
                 \(join) --never-vote --node-ip \(network).12 --node-external-ip \(network).60 \
