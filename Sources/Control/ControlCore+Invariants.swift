@@ -1,3 +1,5 @@
+import Base
+
 extension ControlCore {
     /// Checks what must hold between any two steps. It walks all Pods; tests and the simulator
     /// call it, the daemon does not.
@@ -11,6 +13,12 @@ extension ControlCore {
         precondition(isLeading || flights.isEmpty, "only a leader writes")
         state.checkInvariants()
     }
+
+    /// The items whose rejected writes are remembered for their back-off.
+    package var backOffCount: Int { refusals.count }
+
+    /// The items that wait to be reconciled at a later time.
+    package var timerCount: Int { deadlines.count }
 
     /// One reconciliation may pass the bound at which they pause.
     private var flightsMax: Int { configuration.writesInFlightMax + configuration.burstMax * 3 }

@@ -81,6 +81,8 @@ extension ControlCore {
         // A user's list may give rise to thousands, of which so many would not be remembered.
         for draft in result.events.prefix(configuration.burstMax) { record(draft, now, &out) }
         for proposal in result.proposals { issue(proposal, of: item, now, &out) }
+        // Nothing is left to retry. The object may be gone, so no later write would clear this.
+        if flightCounts[item] == nil, result.requeueAfter == nil { self.refusals[item] = nil }
     }
 
     /// Whether a report is written now. One that says what was said already needs no turn.

@@ -317,6 +317,17 @@ import Testing
         #expect(progress()?.reason == "NewReplicaSetAvailable")
     }
 
+    @Test func `a deleted Deployment leaves no back-off behind`() {
+        var cluster = ControlHarness.cluster()
+        cluster.api.refused = .replicaSets
+        cluster.user { $0.must(.create(.deployments, ControlHarness.deployment(replicas: 1))) }
+        cluster.run(for: .seconds(5))
+        #expect(cluster.core.backOffCount == 1)
+        cluster.user { $0.must(.delete(Self.key)) }
+        cluster.run(for: .minutes(2))
+        #expect(cluster.core.backOffCount == 0)
+    }
+
     /// Who may write ReplicaSets may write any number.
     @Test(arguments: [
         ("9223372036854775807", "3"), ("9223372036854775806", "9223372036854775806"),

@@ -29,6 +29,21 @@ import Testing
         #expect(cluster.api[Self.key] == nil)
     }
 
+    @Test func `a deleted Event leaves no timer behind`() {
+        var cluster = ControlHarness.cluster()
+        let timers = cluster.core.timerCount
+        let event: JSON = [
+            "apiVersion": "v1", "kind": "Event",
+            "metadata": ["name": "web.1", "namespace": "default"],
+        ]
+        cluster.user { $0.must(.create(.events, event)) }
+        cluster.settle()
+        #expect(cluster.core.timerCount == timers + 1)
+        cluster.user { $0.must(.delete(Self.key)) }
+        cluster.settle()
+        #expect(cluster.core.timerCount == timers)
+    }
+
     @Test func anEventFromTheFutureGoesToo() {
         var cluster = ControlHarness.cluster()
         cluster.user { api in

@@ -8,10 +8,12 @@ package enum EventExpiryController: Controller {
     private static let lifetime = Span.minutes(60)
 
     /// One that is told again is looked at when its first hour is over, which is early enough.
+    /// One that is deleted is looked at to cancel that timer.
     package static func keys(
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
-        change.key.resource == .events && change.old == nil ? [change.key] : []
+        change.key.resource == .events && (change.old == nil || change.new == nil)
+            ? [change.key] : []
     }
 
     package static func reconcile(
