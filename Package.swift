@@ -191,6 +191,17 @@ var targets: [Target] = [
     tests("Journey", uses: [], exclude: ["Clients"]),
 ]
 
+// SwiftPM recompiles a target only when a direct dependency changes, but the layouts of indirect
+// ones are compiled in too. So each target depends directly on all that it reaches.
+var reachable: [String: Set<String>] = [:]
+for target in targets {
+    var direct: Set<String> = []
+    for case .targetItem(let name, _) in target.dependencies { direct.insert(name) }
+    let indirect: Set<String> = Set(direct.flatMap { reachable[$0] ?? [] }).subtracting(direct)
+    target.dependencies += indirect.sorted().map(dependency)
+    reachable[target.name] = direct.union(indirect)
+}
+
 // SwiftPM builds all test targets to run one. `PODMESH_TEST_TARGET=RaftTests swift test` builds
 // only that one and what it uses.
 if let only = Context.environment["PODMESH_TEST_TARGET"] {
