@@ -71,7 +71,7 @@ func library(
 func tests(_ name: String, uses names: [String], exclude: [String] = []) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: names.map(dependency), exclude: exclude,
-        swiftSettings: settings + [unoptimized])
+        swiftSettings: settings + [unoptimized], linkerSettings: [.unsafeFlags(["-use-ld=lld"])])
 }
 
 // docs/internals/architecture.md describes each target. A target uses only those above it.
@@ -84,7 +84,7 @@ var targets: [Target] = [
 
     // Cores: they decide, and do no I/O.
     library("Base", uses: []),
-    library("JSON", uses: []),
+    library("JSON", uses: ["Base"]),
     library("Patterns", uses: []),
     library("APISchema", uses: ["Base", "JSON"]),
     library("APITypes", uses: ["APISchema"], with: [unoptimized]),
@@ -105,22 +105,25 @@ var targets: [Target] = [
     library("Simulator", uses: ["Daemon", "LogCompression"], with: [unwatchedAccesses]),
 
     // Shells: they do the I/O.
-    library("HostSystem", uses: ["Kubelet", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
-    library("OutboundHTTP", uses: ["Kubelet", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+    library("HostSystem", uses: ["Base", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
+    library("HostFacts", uses: ["HostSystem", "Kubelet"]),
+    library("OutboundHTTP", uses: ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Objects"]),
     library("YAML", uses: ["JSON", "Yams"]),
     library("NodeConfiguration", uses: ["OutboundHTTP", "Raft", "YAML", "Yams"]),
     library("Disk", uses: ["Gossip", "HostSystem", "Raft", "Store"]),
     library(
         "ContainerRuntime",
         uses: [
-            "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostSystem", "OutboundHTTP",
+            "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostFacts", "OutboundHTTP",
             "SwiftProtobuf",
         ], exclude: ["Protocol"]),
     library("PKI", uses: ["Crypto", "Daemon", "Disk", "NIOSSL", "X509"]),
-    library("NodeMetrics", uses: ["Daemon", "HostSystem"]),
+    library("NodeMetrics", uses: ["Daemon", "HostFacts"]),
     library(
         "HTTP",
-        uses: ["CZlib", "NIOHTTP2", "NIOTLS", "NIOWebSocket", "NodeMetrics", "OutboundHTTP", "PKI"]),
+        uses: [
+            "CZlib", "NIOHTTP2", "NIOTLS", "NIOWebSocket", "NodeMetrics", "OutboundHTTP", "PKI",
+        ]),
     library("PeerTransport", uses: ["HTTP", "LogCompression"]),
     library("HostNetwork", uses: ["HTTP", "NodeConfiguration"]),
     library("ClusterSetup", uses: ["NodeConfiguration", "PKI"]),
@@ -143,7 +146,7 @@ var targets: [Target] = [
         name: "podmesh",
         dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "Dashboard", "NodeSetup"]
             .map(dependency),
-        swiftSettings: settings, linkerSettings: selfContained + stripped),
+        swiftSettings: settings + [unoptimized], linkerSettings: selfContained + stripped),
     .executableTarget(
         name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),
         swiftSettings: settings),
@@ -170,6 +173,7 @@ var targets: [Target] = [
     tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("Simulator", uses: ["Simulator"]),
     tests("HostSystem", uses: ["HostSystem", "TestSupport"]),
+    tests("HostFacts", uses: ["HostFacts", "TestSupport"]),
     tests("OutboundHTTP", uses: ["OutboundHTTP", "TestSupport"]),
     tests("YAML", uses: ["DaemonProcess", "TestSupport"]),
     tests("NodeConfiguration", uses: ["NodeConfiguration"]),
@@ -202,13 +206,23 @@ for target in targets {
     reachable[target.name] = direct.union(indirect)
 }
 
+func names(in variable: String) -> Set<String> {
+    Set(Context.environment[variable]?.split(separator: " ").map(String.init) ?? [])
+}
+
+// The scripts' `--quick`: these targets, and those that use them, are not optimized. Compiling file by
+// file would be quicker, but misses a new layout of a type that a file uses without naming it.
+let edited: Set<String> = names(in: "PODMESH_UNOPTIMIZED")
+for target in targets
+where !edited.isDisjoint(with: reachable[target.name, default: []].union([target.name])) {
+    target.swiftSettings?.append(unoptimized)
+}
+
 // SwiftPM builds all test targets to run one. `PODMESH_TEST_TARGET=RaftTests swift test` builds
-// only that one and what it uses.
-if let only = Context.environment["PODMESH_TEST_TARGET"] {
-    var needed: Set<String> = [only]
-    for target in targets.reversed() where needed.contains(target.name) {
-        for case .targetItem(let name, _) in target.dependencies { needed.insert(name) }
-    }
+// only that one and what it uses. It may name several targets.
+let wanted: Set<String> = names(in: "PODMESH_TEST_TARGET")
+if !wanted.isEmpty {
+    let needed: Set<String> = wanted.union(wanted.flatMap { reachable[$0] ?? [] })
     targets.removeAll { !needed.contains($0.name) }
 }
 

@@ -176,6 +176,9 @@ control:
     nodeMonitorGraceSeconds: 50
     # Spreads replicas again after an outage. It applies to the whole cluster.
     respread: true
+    # Rejects new externalIPs in Services, with which anybody who may create a Service can take the
+    # traffic to any address. It applies to the whole cluster.
+    denyServiceExternalIPs: false
 
 # Equal on all nodes. A node that loses contact with the cluster keeps its Pods of the class "fence"
 # until the lease expires, and has the margin to kill them; then the leader replaces them. The lease

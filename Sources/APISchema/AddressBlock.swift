@@ -8,7 +8,7 @@ package struct AddressBlock: Equatable {
     /// Reads leading zeros, too, and bits behind the prefix, as the first versions of Kubernetes
     /// did; ``fault(of:)`` names them.
     package init?(_ text: String) {
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: "/", omittingEmptySubsequences: false)
         guard parts.count == 2, let prefix = Self.number(parts[1], max: 128),
             let address = Self.bytes(ofIPv4: parts[0]) ?? IPText.bytes(ofIPv6: String(parts[0])),
             prefix <= address.count * 8
@@ -18,7 +18,7 @@ package struct AddressBlock: Equatable {
     }
 
     private static func bytes(ofIPv4 text: Substring) -> [UInt8]? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: ".", omittingEmptySubsequences: false)
         let bytes = parts.compactMap { number($0, max: 255) }.map { UInt8($0) }
         return parts.count == 4 && bytes.count == 4 ? bytes : nil
     }
@@ -43,7 +43,7 @@ package struct AddressBlock: Equatable {
         guard let block = AddressBlock(text) else {
             return "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
         }
-        let numbers = text.split { $0 == "." || $0 == "/" }.filter { !$0.contains(":") }
+        let numbers = text.split { $0 == "." || $0 == "/" }.filter { !$0.containsBytes(":") }
         if numbers.contains(where: { $0.count > 1 && $0.first == "0" }) {
             return "must not have leading 0s in IP or prefix length"
         }

@@ -1,3 +1,5 @@
+import Base
+
 /// A quantity taken apart without loss, to be written anew: digits, and what they count.
 struct QuantityDigits {
     private enum Suffix {
@@ -32,7 +34,7 @@ struct QuantityDigits {
             guard let digit = character.wholeNumberValue else { continue }
             digits = digits * 10 + Int128(digit)
         }
-        if let point = number.firstIndex(of: ".") {
+        if let point = number.firstByteIndex(of: ".") {
             exponent = -number[point...].dropFirst().utf8.count
         }
         guard take(suffix: String(rest[number.endIndex...])) else { return nil }

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// What a look at a document by its schema has found.
@@ -309,18 +310,19 @@ extension JSON {
             case .array: "slice"
             case .object: "map"
             }
-        if type.hasPrefix("[]") { return "cannot restore slice from \(kind)" }
-        if type.hasPrefix("map[") { return "cannot restore map from \(kind)" }
-        if type.contains(".") { return "cannot restore struct from: \(kind)" }
+        if type.hasBytePrefix("[]") { return "cannot restore slice from \(kind)" }
+        if type.hasBytePrefix("map[") { return "cannot restore map from \(kind)" }
+        if type.containsBytes(".") { return "cannot restore struct from: \(kind)" }
         let isConvertible =
-            (kind == "int64" && type == "string") || (kind == "float64" && type.hasPrefix("int"))
+            (kind == "int64" && type == "string")
+            || (kind == "float64" && type.hasBytePrefix("int"))
         return isConvertible
             ? "cannot convert \(kind) to \(type)" : "unrecognized type: \(type)"
     }
 
     /// The kind of value, as Go's decoder names it; a number itself only where one is expected.
     package func goDescription(for type: String) -> String {
-        let isNumeric = type.hasPrefix("int") || type.hasPrefix("float")
+        let isNumeric = type.hasBytePrefix("int") || type.hasBytePrefix("float")
         return switch self {
         case .null: "null"
         case .bool: "bool"

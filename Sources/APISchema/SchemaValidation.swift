@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 extension ObjectSchema {
@@ -68,7 +69,7 @@ extension Schema {
             guard let text = value.string else { return }
             for fault in format.faults(of: text) { validation.invalid(value, fault) }
         case .choice(let choices):
-            guard let text = value.string, !choices.contains(text) else { return }
+            guard let text = value.string, !choices.contains(where: text.isExactly) else { return }
             validation.notSupported(value, choices)
         case .integer(let width, let bounds?):
             guard let number = value.integer, !bounds.contains(number) else { return }

@@ -31,7 +31,7 @@ extension StringFormat {
         case .pathSegment:
             if text == "." || text == ".." { return ["may not be '\(text)'"] }
             guard text.utf8.contains(where: { $0 == 0x2F || $0 == 0x25 }) else { return [] }
-            return ["/", "%"].filter { text.contains($0) }.map { "may not contain '\($0)'" }
+            return ["/", "%"].filter { text.containsBytes($0) }.map { "may not contain '\($0)'" }
         }
     }
 
@@ -92,11 +92,11 @@ extension StringFormat {
     }
 
     private func isSubdomain(_ text: String) -> Bool {
-        text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(isDNSLabel)
+        text.splitBytes(separator: ".", omittingEmptySubsequences: false).allSatisfy(isDNSLabel)
     }
 
     private func isSearchDomain(_ text: String) -> Bool {
-        text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
+        text.splitBytes(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
             let name = label.first == "_" ? label.dropFirst() : label
             return isDNSLabel(String(name.map { $0 == "_" ? "-" : $0 })[...])
         }
@@ -110,7 +110,7 @@ extension StringFormat {
     }
 
     private func qualifiedNameFaults(_ text: String) -> [String] {
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: "/", omittingEmptySubsequences: false)
         var faults: [String] = []
         guard let name = parts.last, parts.count <= 2 else {
             return [
@@ -150,7 +150,7 @@ extension StringFormat {
             faults.append("must not be '.'")
         } else if text == ".." {
             faults.append("must not be '..'")
-        } else if text.hasPrefix("..") {
+        } else if text.hasBytePrefix("..") {
             faults.append("must not start with '..'")
         }
         return faults
@@ -231,14 +231,14 @@ package enum IPText {
         /// Where `::` stands.
         var gap: Int?
         var rest = text[...]
-        if rest.hasPrefix("::") {
+        if rest.hasBytePrefix("::") {
             gap = 0
             rest = rest.dropFirst(2)
         }
         while !rest.isEmpty {
-            let end = rest.firstIndex(of: ":") ?? rest.endIndex
+            let end = rest.firstByteIndex(of: ":") ?? rest.endIndex
             let group = rest[..<end]
-            if end == rest.endIndex, group.contains(".") {
+            if end == rest.endIndex, group.containsBytes(".") {
                 guard let address = IPv4Address(String(group)) else { return nil }
                 bytes += [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: address.number >> $0) }
                 break

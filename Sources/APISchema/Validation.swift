@@ -25,7 +25,7 @@ package struct Validation: Sendable {
     package var hasFaultsHere: Bool {
         guard !errors.isEmpty else { return false }
         let place = field
-        return errors.contains { $0.field.hasPrefix(place) }
+        return errors.contains { $0.field.hasBytePrefix(place) }
     }
 
     /// Runs rules one field further down.
@@ -139,8 +139,8 @@ package struct Validation: Sendable {
 
     /// Says of the faults at and below a field that they are elsewhere.
     package mutating func rename(_ field: String, to place: String) {
-        for index in errors.indices where errors[index].field.hasPrefix(field) {
-            errors[index].field = place + errors[index].field.dropFirst(field.count)
+        for index in errors.indices where errors[index].field.hasBytePrefix(field) {
+            errors[index].field = place + errors[index].field.dropFirstBytes(field.utf8.count)
         }
     }
 

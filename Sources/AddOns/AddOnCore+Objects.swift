@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import Store
@@ -104,7 +105,7 @@ extension AddOnCore {
             if let (served, stored) = pass.cluster.locate(object) {
                 if seen.insert(stored).inserted { return (object, served, stored) }
                 problem = "the file has this object twice; remove one"
-            } else if object.apiVersion.hasPrefix("helm.cattle.io/") {
+            } else if object.apiVersion.hasBytePrefix("helm.cattle.io/") {
                 problem =
                     "podmesh lacks k3s' Helm controller; "
                     + (object.name == Traefik.name

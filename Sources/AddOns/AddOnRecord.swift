@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import Store
@@ -48,15 +49,16 @@ extension AddOnRecord {
         guard let name = data["addon"],
             configMap["metadata"]?["name"]?.string == Self.key(of: name).name
         else { return nil }
-        let objects: [Key] = (data["objects"] ?? "").split(separator: "\n").compactMap { line in
-            let parts: [String] = line.split(separator: "/", omittingEmptySubsequences: false)
+        let objects: [Key] = (data["objects"] ?? "").splitBytes(separator: "\n").compactMap {
+            line in
+            let parts: [String] = line.splitBytes(separator: "/", omittingEmptySubsequences: false)
                 .map(String.init)
             guard parts.count == 4 else { return nil }
             return Key(group: parts[0], resource: parts[1], namespace: parts[2], name: parts[3])
         }
         self.init(
             name: name, node: data["node"] ?? "",
-            rank: (data["rank"] ?? "").split(separator: ".").compactMap { Int64($0) },
+            rank: (data["rank"] ?? "").splitBytes(separator: ".").compactMap { Int64($0) },
             digest: data["digest"] ?? "", objects: Set(objects))
     }
 }

@@ -1,4 +1,5 @@
 import APIResources
+import Base
 import JSON
 import Objects
 import Store
@@ -19,7 +20,7 @@ struct LiveObject: Sendable {
         revision = document.modRevision.number
         owner = metadata.annotations[AddOn.annotation]
         isBeingDeleted = metadata.deletionTimestamp != nil
-        record = key.name.hasPrefix(AddOnRecord.prefix) ? AddOnRecord(json) : nil
+        record = key.name.hasBytePrefix(AddOnRecord.prefix) ? AddOnRecord(json) : nil
         json["status"] = JSON?.none
         json[path: ["metadata", "managedFields"]] = JSON?.none
         content = json.bytes.hashValue
@@ -57,7 +58,7 @@ struct ClusterReader: Sendable {
             group: first.group, resource: first.resource, namespace: first.namespace)
         var keys: [Key] = []
         snapshot.forEach(in: range, after: first) { key, _ in
-            guard key.name.hasPrefix(AddOnRecord.prefix) else { return false }
+            guard key.name.hasBytePrefix(AddOnRecord.prefix) else { return false }
             keys.append(key)
             return true
         }

@@ -1,4 +1,5 @@
 import APIResources
+import Base
 import JSON
 import Objects
 import Store
@@ -20,8 +21,8 @@ struct MiddlewareCheck: Sendable {
                 json["spec"]?["ingressClassName"]?.string
                 ?? metadata.annotations["kubernetes.io/ingress.class"]
             middlewares = metadata.annotations[annotation, default: ""]
-                .split { $0 == "," || $0.isWhitespace }.filter { $0.hasSuffix(provider) }
-                .map { $0.dropLast(provider.count) }
+                .split { $0 == "," || $0.isWhitespace }.filter { $0.hasByteSuffix(provider) }
+                .map { $0.dropLastBytes(provider.utf8.count) }
         }
     }
 

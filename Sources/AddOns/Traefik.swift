@@ -46,7 +46,7 @@ package struct Traefik: Sendable {
     /// Of nodes whose manifests differ, that with the newest version wins, and then the one that
     /// started last.
     package init(version: String, apiPort: Int, startedAt: WallTime) {
-        let numbers: [Int64] = version.split(separator: ".").map {
+        let numbers: [Int64] = version.splitBytes(separator: ".").map {
             Int64($0.prefix(while: \.isNumber)) ?? 0
         }
         self.apiPort = apiPort

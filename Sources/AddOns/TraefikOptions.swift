@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// What the cluster's settings say about Traefik.
@@ -23,14 +24,14 @@ struct TraefikOptions: Equatable, Sendable {
 
     init(_ settings: ClusterSettings) {
         image = settings[.traefikImage] ?? "docker.io/library/traefik:\(Self.version)"
-        arguments = (settings[.traefikArguments] ?? "").split(separator: "\n").map(String.init)
+        arguments = (settings[.traefikArguments] ?? "").splitBytes(separator: "\n").map(String.init)
         preservesClientIP = settings.isEnabled(.traefikClientIP)
         runsOnEveryNode = preservesClientIP && settings.pool?.isEmpty == true
         for (index, entry) in settings.list(.traefikPorts).enumerated() {
-            let name: String = String(entry.prefix { $0 != "=" })
+            let name: String = String(entry.prefix(beforeByte: "="))
             // The API rejects port 0, and that becomes an Event.
             let port: TransportPort =
-                TransportPort(entry.dropFirst(name.count + 1)) ?? TransportPort(0, "TCP")
+                TransportPort(entry.dropFirstBytes(name.utf8.count + 1)) ?? TransportPort(0, "TCP")
             if let known = entryPoints.firstIndex(where: { $0.name == name }) {
                 entryPoints[known].port = port
             } else {

@@ -26,6 +26,13 @@ public struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertib
         self.number = number << 8 | octet
     }
 
+    /// As in Go: not unspecified, loopback, link-local, multicast or broadcast. Private addresses
+    /// count.
+    public var isGlobalUnicast: Bool {
+        number != 0 && number != .max && number >> 24 != 127 && number >> 16 != 0xA9FE
+            && number >> 28 != 0xE
+    }
+
     public var octets: [UInt8] {
         [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> $0) }
     }
@@ -53,7 +60,7 @@ public struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads `address/prefix`, the prefix without sign and leading zeros.
     public init?(_ text: String) {
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: "/", omittingEmptySubsequences: false)
         guard parts.count == 2, let address = IPv4Address(String(parts[0])),
             let prefix = Int(parts[1]),
             String(prefix) == parts[1]

@@ -97,7 +97,7 @@ struct YearlyZoneRule: Sendable, Equatable {
         /// `CET`, or anything within `<` and `>`.
         mutating func skipName() -> Bool {
             if skip("<") {
-                guard let end = rest.firstIndex(of: ">") else { return false }
+                guard let end = rest.firstByteIndex(of: ">") else { return false }
                 rest = rest[rest.index(after: end)...]
                 return true
             }

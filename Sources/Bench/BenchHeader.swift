@@ -19,15 +19,15 @@ package enum BenchHeader {
         let cores = ProcessInfo.processInfo.activeProcessorCount
         let memory = Double(ProcessInfo.processInfo.physicalMemory) / 1_073_741_824
         let kernel = (try? text(of: "/proc/sys/kernel/osrelease")) ?? "an unknown kernel"
-        let load = (try? text(of: "/proc/loadavg"))?.split(separator: " ").first ?? "unknown"
+        let load = (try? text(of: "/proc/loadavg"))?.splitBytes(separator: " ").first ?? "unknown"
         return "\(cores) cores (\(processor)), \(Int(memory.rounded())) GiB, Linux \(kernel), "
             + "load \(load)"
     }
 
     private static var processor: String {
         let information = (try? text(of: "/proc/cpuinfo")) ?? ""
-        let line = information.split(separator: "\n").first { $0.hasPrefix("model name") }
-        let name = line?.split(separator: ":").last.map(String.init) ?? "unknown CPU"
+        let line = information.splitBytes(separator: "\n").first { $0.hasBytePrefix("model name") }
+        let name = line?.splitBytes(separator: ":").last.map(String.init) ?? "unknown CPU"
         return name.trimmingCharacters(in: .whitespaces)
     }
 

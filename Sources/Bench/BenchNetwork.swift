@@ -1,3 +1,4 @@
+import Base
 import Foundation
 
 /// Machines made of network namespaces, joined by a bridge in one more: nothing of it touches the
@@ -68,6 +69,6 @@ package struct BenchNetwork: Sendable {
 
     static func run(in namespace: String, _ words: String) throws(BenchError) {
         try ChildProcess.run(
-            ip, ["-n", namespace] + words.split(separator: " ").map(String.init))
+            ip, ["-n", namespace] + words.splitBytes(separator: " ").map(String.init))
     }
 }

@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import Glibc
 
@@ -59,14 +60,14 @@ package final class ChildProcess: Sendable {
     /// - Parameter process: its number, or `self`.
     static func residentBytes(of process: String) -> Int? {
         let text = try? String(contentsOfFile: "/proc/\(process)/statm", encoding: .utf8)
-        let pages = text?.split(separator: " ").dropFirst().first.flatMap { Int($0) }
+        let pages = text?.splitBytes(separator: " ").dropFirst().first.flatMap { Int($0) }
         return pages.map { $0 * Int(sysconf(Int32(_SC_PAGESIZE))) }
     }
 
     /// The most that was ever resident of the program.
     var peakBytes: Int? {
         let text = try? String(contentsOfFile: "/proc/\(identifier)/status", encoding: .utf8)
-        let line = text?.split(separator: "\n").first { $0.hasPrefix("VmHWM:") }
+        let line = text?.splitBytes(separator: "\n").first { $0.hasBytePrefix("VmHWM:") }
         return line.flatMap { Int($0.filter(\.isNumber)) }.map { $0 * 1_024 }
     }
 
@@ -88,10 +89,10 @@ package final class ChildProcess: Sendable {
     package var processorSeconds: Double? {
         let path = "/proc/\(identifier)/stat"
         guard let text = try? String(contentsOfFile: path, encoding: .utf8),
-            let end = text.lastIndex(of: ")")
+            let end = text.lastByteIndex(of: ")")
         else { return nil }
         // Behind the name: the state is field 3, user and system ticks are fields 14 and 15.
-        let fields = text[text.index(after: end)...].split(separator: " ")
+        let fields = text[text.index(after: end)...].splitBytes(separator: " ")
         guard fields.count > 12, let user = Double(fields[11]), let system = Double(fields[12])
         else { return nil }
         return (user + system) / Double(sysconf(Int32(_SC_CLK_TCK)))

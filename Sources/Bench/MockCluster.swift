@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import HostSystem
 import JSON
@@ -64,7 +65,7 @@ final class MockCluster {
                 : ["join", "--server", BenchNetwork.address(0), "--token", token])
         let output: String = try ChildProcess.run(setUp.program, setUp.arguments)
         if number == 0 {
-            token = String(output.split(separator: "\n").last { $0.contains("@") } ?? "")
+            token = String(output.splitBytes(separator: "\n").last { $0.containsBytes("@") } ?? "")
         }
         let run = command(["run"])
         processes.append(try ChildProcess(run.program, run.arguments, log: "\(own)/console.log"))
@@ -131,14 +132,15 @@ final class MockCluster {
 
     private func logLines(of number: Int) -> [Substring] {
         let path: String = "\(directory)/\(number)/console.log"
-        return ((try? String(contentsOfFile: path, encoding: .utf8)) ?? "").split(separator: "\n")
+        return ((try? String(contentsOfFile: path, encoding: .utf8)) ?? "").splitBytes(
+            separator: "\n")
     }
 
     /// A series without labels from the node's `/metrics`.
     func metric(_ name: String, of number: Int) throws -> Double {
         let page: [UInt8] = try connect(to: number).request("GET", "/metrics")
-        let line: Substring? = String(decoding: page, as: UTF8.self).split(separator: "\n")
-            .first { $0.hasPrefix("\(name) ") }
+        let line: Substring? = String(decoding: page, as: UTF8.self).splitBytes(separator: "\n")
+            .first { $0.hasBytePrefix("\(name) ") }
         guard let value = line.flatMap({ Double($0.dropFirst(name.count + 1)) }) else {
             throw BenchError("node \(number) has no metric \(name)")
         }

@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import Glibc
 
@@ -16,7 +17,7 @@ package enum PeerProgram: String, Sendable, CaseIterable {
 
     /// The program's path; nil when it is not installed.
     package func find() -> String? {
-        let folders = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
+        let folders = (ProcessInfo.processInfo.environment["PATH"] ?? "").splitBytes(separator: ":")
         let places = folders.map(String.init) + ["/usr/bin", "/usr/sbin", "/usr/local/bin"]
         return places.map { "\($0)/\(rawValue)" }.first {
             FileManager.default.isExecutableFile(atPath: $0)

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 
 /// A blocking connection that speaks as little HTTP/1.1 as a bench needs.
@@ -77,8 +78,8 @@ final class PlainConnection {
     /// A whole answer with a length; its code and body.
     func answer() throws -> (code: Int, body: [UInt8]) {
         let head = String(decoding: try read(until: "\r\n\r\n"), as: UTF8.self).lowercased()
-        let code = head.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-        let line = head.split(separator: "\r\n").first { $0.hasPrefix("content-length:") }
+        let code = head.splitBytes(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
+        let line = head.splitBytes(separator: "\r\n").first { $0.hasBytePrefix("content-length:") }
         let length = line.flatMap { Int($0.dropFirst(15).filter { $0 != " " }) }
         guard let length else {
             return (code, try read(until: "0\r\n\r\n"))

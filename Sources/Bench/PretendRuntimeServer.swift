@@ -1,3 +1,4 @@
+import Base
 import ContainerRuntime
 import NIOCore
 import NIOHTTP1
@@ -47,7 +48,8 @@ private final class CallHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
-        case .head(let head): method = head.uri.split(separator: "/").last.map(String.init) ?? ""
+        case .head(let head):
+            method = head.uri.splitBytes(separator: "/").last.map(String.init) ?? ""
         case .body(let buffer):
             body += buffer.readableBytesView
             // The client of a stream of answers may keep its own side open.

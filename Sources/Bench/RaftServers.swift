@@ -1,3 +1,4 @@
+import Base
 import ClusterAdmin
 import Foundation
 import NodeConfiguration
@@ -53,7 +54,8 @@ struct PodmeshServers: RaftServers {
                 "init", "--config", config(founder), "--kubeconfig",
                 "\(folder)/\(founder)/kubeconfig",
             ])
-        guard let token = output.split(separator: "\n").last(where: { $0.contains("@") }) else {
+        guard let token = output.splitBytes(separator: "\n").last(where: { $0.containsBytes("@") })
+        else {
             throw BenchError("podmesh init printed no token: \(output)")
         }
         var processes = [try start(founder)]
@@ -69,8 +71,8 @@ struct PodmeshServers: RaftServers {
         }
         let voters = machines.map { "\"machine-\($0)\"" }
         try await Self.wait(for: config(founder), in: folder) { status in
-            status.split(separator: "[").contains { list in
-                voters.allSatisfy { list.prefix { $0 != "]" }.contains($0) }
+            status.splitBytes(separator: "[").contains { list in
+                voters.allSatisfy { list.prefix(beforeByte: "]").contains($0) }
             }
         }
         self.processes = processes

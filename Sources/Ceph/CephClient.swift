@@ -78,7 +78,7 @@ struct CephClient: Sendable {
         }
         var sizes: [String: Int64] = [:]
         for entry in entries where entry["snapshot"] == nil {
-            guard let name = entry["image"]?.string, !name.contains(".") else { continue }
+            guard let name = entry["image"]?.string, !name.containsBytes(".") else { continue }
             sizes[name] = entry["size"]?.integer
         }
         return sizes

@@ -1,6 +1,7 @@
 import APISchema
 import Base
 import Glibc
+import HostFacts
 import HostSystem
 import Kubelet
 import ReplicatedStorage
@@ -61,7 +62,7 @@ package enum OSDDisk: Sendable {
                     + "run \"podmesh storage disable\" first")
         }
         // Below 15% the kubelet evicts Pods, and below 5% the monitor stops.
-        let directory: String = String(files.root.dropLast("/ceph".count))
+        let directory: String = String(files.root.dropLastBytes("/ceph".utf8.count))
         let disk: MachineStatistics.FileSystem = MachineStatistics.FileSystem(of: directory)
         let spare: Int64 = disk.availableBytes - disk.capacityBytes / 100 * 16
         guard bytes == present || allocation <= spare else {
@@ -74,7 +75,7 @@ package enum OSDDisk: Sendable {
 
     private static func requireBlank(_ path: String) async throws {
         var status: stat = stat()
-        guard path.hasPrefix("/"), stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFBLK
+        guard path.hasBytePrefix("/"), stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFBLK
         else { throw StorageError("\(path) is no block device; see \"lsblk --paths\"") }
         guard (try? File(opening: path, O_RDONLY | O_EXCL)) != nil else {
             throw StorageError("\(path) is in use; choose another device")
@@ -99,7 +100,7 @@ package enum OSDDisk: Sendable {
         let aliases: String? = try? await execute([
             "find", "-L", "/dev/disk/by-id", "-samefile", path,
         ])
-        let stable: Substring = aliases?.split(separator: "\n").min() ?? path[...]
+        let stable: Substring = aliases?.splitBytes(separator: "\n").min() ?? path[...]
         try await execute(["ln", "-sfn", String(stable), files.block])
     }
 

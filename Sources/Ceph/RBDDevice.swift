@@ -89,7 +89,7 @@ struct RBDDevice: Sendable {
     func unmap() async throws -> Bool {
         let mapped: String? = path
         var isClean: Bool = mapped != nil
-        if let mapped, !mapped.hasPrefix("/dev/loop") {
+        if let mapped, !mapped.hasBytePrefix("/dev/loop") {
             try await client.rbd(["unmap", "--options", "noudev", mapped])
         } else {
             if let mapped { try await execute(["losetup", "--detach", mapped]) }
@@ -106,7 +106,7 @@ struct RBDDevice: Sendable {
     /// Makes the device as large as its image has become.
     func refreshSize() async throws {
         let path: String = try requirePath()
-        guard path.hasPrefix("/dev/loop"), let bytes = try await client.size(of: image) else {
+        guard path.hasBytePrefix("/dev/loop"), let bytes = try await client.size(of: image) else {
             return
         }
         try await execute(["truncate", "--size", ">\(bytes)", file])
@@ -117,12 +117,12 @@ struct RBDDevice: Sendable {
 enum Mounts {
     /// Touches no mount: a blocklisted one fails, and one that is cut off hangs.
     static func has(_ path: String) throws -> Bool {
-        let slash: String.Index = path.lastIndex(of: "/") ?? path.startIndex
+        let slash: String.Index = path.lastByteIndex(of: "/") ?? path.startIndex
         guard let parent = realpath(String(path[..<slash]), nil) else { return false }
         defer { free(parent) }
         let real: String = (String(cString: parent) + path[slash...]).replacing(" ", with: "\\040")
-        return try SystemFile.text(of: "/proc/self/mounts").split(separator: "\n").contains {
-            $0.split(separator: " ", maxSplits: 2).dropFirst().first == real[...]
+        return try SystemFile.text(of: "/proc/self/mounts").splitBytes(separator: "\n").contains {
+            $0.splitBytes(separator: " ", maxSplits: 2).dropFirst().first == real[...]
         }
     }
 

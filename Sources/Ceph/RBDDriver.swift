@@ -1,6 +1,7 @@
 import Base
 import ContainerRuntime
 import Glibc
+import HostFacts
 import HostSystem
 package import Kubelet
 package import NodeConfiguration

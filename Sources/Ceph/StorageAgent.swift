@@ -184,8 +184,8 @@ package actor StorageAgent {
         }
         return texts.map { text in
             HostProblem(
-                String(text.prefix { $0 != ";" }),
-                fix: String(text.drop { $0 != ";" }.dropFirst(2)),
+                String(text.prefix(beforeByte: ";")),
+                fix: String(text.suffix(fromByte: ";").dropFirstBytes(2)),
                 isError: report.health == .unavailable)
         }
     }

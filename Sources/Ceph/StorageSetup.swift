@@ -1,5 +1,6 @@
 import Base
 import Foundation
+import HostFacts
 import HostNetwork
 import HostSystem
 import JSON

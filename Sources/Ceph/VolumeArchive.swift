@@ -27,7 +27,7 @@ package struct VolumeArchive: Sendable {
         else { throw StorageError("invalid PVC name or namespace; see \"kubectl get pvc -A\"") }
         client = CephClient(configuration)
         claimKey = ObjectKey(.persistentVolumeClaims, namespace: namespace, name: claim)
-        self.file = file.hasPrefix("/") ? file : "./" + file
+        self.file = file.hasBytePrefix("/") ? file : "./" + file
     }
 
     private func claim() async throws -> VolumeClaim {

@@ -1,3 +1,4 @@
+import Base
 import ClusterSetup
 import DaemonProcess
 import Disk
@@ -56,7 +57,7 @@ package struct SnapshotDownload: Sendable {
             throw error
         }
         try Folder.rename(side, to: path, calls: DiskCalls())
-        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        let folder = path.lastByteIndex(of: "/").map { path[..<$0] + "/" } ?? "."
         try Folder.sync(folder, calls: DiskCalls())
         return (isCurrent, summary)
     }

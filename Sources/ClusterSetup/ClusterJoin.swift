@@ -82,7 +82,7 @@ package struct ClusterJoin: Sendable {
     ) throws(ShellError) {
         self.configuration = configuration
         self.token = token
-        let parts = server.split(separator: ":", omittingEmptySubsequences: false)
+        let parts = server.splitBytes(separator: ":", omittingEmptySubsequences: false)
         guard let host = parts.first, !host.isEmpty, parts.count <= 2,
             let port = parts.count == 2 ? Int(parts[1]) : 6443, (1...65_535).contains(port)
         else {

@@ -16,7 +16,7 @@ struct DNSLookup {
 
     /// - Parameter question: such as `A/web.default`.
     func response(to question: Substring) -> APIResponse {
-        let parts: [Substring] = question.split(separator: "/")
+        let parts: [Substring] = question.splitBytes(separator: "/")
         guard parts.count == 2, let type = Self.types[parts[0]],
             parts[1].utf8.count <= Self.nameBytesMax
         else {
@@ -36,7 +36,10 @@ struct DNSLookup {
         }
         // A short name that could be public is asked upstream first.
         let isForwarded: Bool = resolution == .forward
-        if isForwarded { resolution = zone.resolve(question, client: nil, after: nil) ?? .forward }
+        if isForwarded {
+            let missing: [UInt8] = [0, 0, 0, DNSResponseCode.nameError.rawValue]
+            resolution = zone.resolve(question, client: nil, after: missing) ?? .forward
+        }
         switch resolution {
         case .answer(let answer):
             return [

@@ -22,17 +22,18 @@ extension DaemonCore {
     func answerAsKubelet(
         _ ticket: Ticket, _ path: String, _ node: String, into out: inout Outbox<DaemonEffect>
     ) {
-        let plain = path.hasSuffix("/") ? String(path.dropLast()) : path
+        let plain = path.hasByteSuffix("/") ? String(path.dropLastBytes()) : path
         if let page = MetricsPage(rawValue: plain) {
             out.append(.serveMetrics(ticket, page))
             return
         }
-        if plain == "/logs" || plain.hasPrefix("/logs/") {
-            out.append(.serveMachineLogs(ticket, path: String(path.dropFirst("/logs".count))))
+        if plain == "/logs" || plain.hasBytePrefix("/logs/") {
+            out.append(
+                .serveMachineLogs(ticket, path: String(path.dropFirstBytes("/logs".utf8.count))))
             return
         }
-        if plain.hasPrefix(DNSLookup.pathPrefix) {
-            let question = plain.dropFirst(DNSLookup.pathPrefix.count)
+        if plain.hasBytePrefix(DNSLookup.pathPrefix) {
+            let question = plain.dropFirstBytes(DNSLookup.pathPrefix.utf8.count)
             out.append(.respond(ticket, DNSLookup(zone: services.zone).response(to: question)))
             return
         }

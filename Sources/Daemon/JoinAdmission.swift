@@ -1,6 +1,6 @@
 package import Base
 import Gossip
-import JSON
+package import JSON
 package import Objects
 import Raft
 package import Store
@@ -13,21 +13,11 @@ extension DaemonCore {
         ofNewcomer name: MachineName, tokenID: String, isUpgraded: Bool = true,
         isTokenSecret: (String) -> Bool
     ) -> StatusError? {
-        guard let secret = store.snapshot[Self.key(ofToken: tokenID)].flatMap(Self.object),
-            secret["type"]?.string == "bootstrap.kubernetes.io/token",
-            let expected = Self.text(secret, "token-secret"), isTokenSecret(expected)
-        else {
-            return StatusError(
-                .unauthorized,
-                "the join token is unknown; create a new one with \"podmesh token create\"")
-        }
-        if let expiration = Self.text(secret, "expiration") {
-            guard let expiry = WallTime(rfc3339: expiration), wallTime < expiry else {
-                return StatusError(
-                    .unauthorized,
-                    "the join token expired at \(expiration); create a new one with \"podmesh token"
-                        + " create\"")
-            }
+        let secret: JSON
+        do throws(StatusError) {
+            secret = try Self.joinToken(tokenID, in: store.snapshot, at: wallTime, isTokenSecret)
+        } catch {
+            return error
         }
         if let removedAt = identities.records[name]?.removedAt, identities.isRemoved(name) {
             // The machine may know a token from the time before.
@@ -43,6 +33,30 @@ extension DaemonCore {
         }
         return limitRejection(of: name, isUpgraded: isUpgraded)
             ?? identities.refusal(ofNewcomer: name, identityView)
+    }
+
+    /// The Secret of a token that admits nodes. It needs only a snapshot, so that strangers can be
+    /// rejected off the daemon's loop.
+    @discardableResult
+    package static func joinToken(
+        _ id: String, in snapshot: Snapshot, at wall: WallTime, _ isTokenSecret: (String) -> Bool
+    ) throws(StatusError) -> JSON {
+        let remedy = "create a new one with \"podmesh token create\""
+        guard let secret = snapshot[key(ofToken: id)].flatMap(object),
+            secret["type"]?.string == "bootstrap.kubernetes.io/token",
+            secret["metadata"]?["deletionTimestamp"]?.string == nil, text(secret, "token-id") == id,
+            let expected = text(secret, "token-secret"), !expected.isEmpty, isTokenSecret(expected)
+        else { throw StatusError(.unauthorized, "the join token is unknown; \(remedy)") }
+        guard text(secret, "usage-bootstrap-authentication") == "true" else {
+            throw StatusError(.unauthorized, "the token is not for authentication; \(remedy)")
+        }
+        if let expiration = text(secret, "expiration") {
+            guard let expiry = WallTime(rfc3339: expiration), wall < expiry else {
+                throw StatusError(
+                    .unauthorized, "the join token expired at \(expiration); \(remedy)")
+            }
+        }
+        return secret
     }
 
     /// Nil when the cluster has room for the node. Nodes that were admitted a moment ago count,

@@ -43,7 +43,7 @@ struct MeshTags {
         addressTerm = tags[Self.addressKey].flatMap { UInt64($0) }
         neverVotes = tags[Self.neverVoteKey] != nil
         addressClaim = tags[Self.claimKey].flatMap(AddressClaim.init(tag:))
-        announcedSubnets = (tags[Self.subnetsKey] ?? "").split(separator: ",")
+        announcedSubnets = (tags[Self.subnetsKey] ?? "").splitBytes(separator: ",")
             .compactMap { IPv4Network(String($0)) }
     }
 

@@ -83,7 +83,7 @@ package final class RequestView: Sendable {
         screening: Screening? = nil, isPastBarrier: Bool = false
     ) -> Verdict {
         guard !request.isUpgrade,
-            request.query.isEmpty || !request.query.contains("watch="),
+            request.query.isEmpty || !request.query.containsBytes("watch="),
             // Health is that of the loop, and so is when a machine was heard of.
             !APICore.isAboutHealth(request), !MachineContacts.matter(to: request)
         else { return .undecided }

@@ -57,7 +57,10 @@ final class APIFront: HTTPRequestReceiver {
     }
 
     func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
-        if routes.take(request, exchange) { return }
+        if routes.takes(request) {
+            audit(own: request, exchange)
+            return routes.respond(to: request, exchange)
+        }
         let credential = credential(of: request)
         let isHeavy =
             request.body.count >= HeavyWorkPolicy.bytesMin
@@ -65,6 +68,27 @@ final class APIFront: HTTPRequestReceiver {
         guard isHeavy else { return read(request, of: credential, exchange) }
         offload(holding: request.body.count, for: credential, exchange) { [self] in
             read(request, of: credential, exchange)
+        }
+    }
+
+    /// Logs a request for one of podmesh's own paths, unless a node or a local command sent it. The
+    /// body stays out: it may hold a join token.
+    private func audit(own request: HTTPRequest, _ exchange: HTTPExchange) {
+        guard let auditor, request.connection != .administrator, !request.isFromMachine else {
+            return
+        }
+        var apiRequest = APIRequest(
+            APIRequest.Method(rawValue: request.head.method.rawValue) ?? .other,
+            Self.split(request.head.uri).0, userAgent: request.header("user-agent") ?? "",
+            credential: credential(of: request))
+        apiRequest.bypassesAuthorizer = true
+        let view = shell.view.withLockedValue { $0 }
+        let trail = auditor.begin(apiRequest, request, exchange) { policy, origin in
+            view?.auditTrail(of: apiRequest, by: policy, from: origin, at: .now)
+        }
+        guard let trail else { return }
+        exchange.observe { code, isOver in
+            if isOver { auditor.write(trail.completed(code: code, at: .now)) }
         }
     }
 
@@ -94,7 +118,7 @@ final class APIFront: HTTPRequestReceiver {
                 return
             }
             // Server-side apply keeps its own content type: it names the operation.
-            if !contentType.hasPrefix("application/apply-patch") {
+            if !contentType.hasBytePrefix("application/apply-patch") {
                 contentType = "application/json"
             }
         }
@@ -229,10 +253,10 @@ final class APIFront: HTTPRequestReceiver {
         if let token = request.header("authorization").flatMap(bearerToken(in:)) { return token }
         guard request.header("upgrade")?.lowercased() == "websocket" else { return nil }
         let offers = request.head.headers[canonicalForm: "sec-websocket-protocol"]
-        let offer = offers.first { $0.hasPrefix(WebSocketConnection.bearerPrefix) }
+        let offer = offers.first { $0.hasBytePrefix(WebSocketConnection.bearerPrefix) }
         guard let offer,
             let bytes = ServiceAccountTokens.decode(
-                offer.dropFirst(WebSocketConnection.bearerPrefix.count))
+                offer.dropFirstBytes(WebSocketConnection.bearerPrefix.utf8.count))
         else { return nil }
         return String(validating: bytes, as: UTF8.self)
     }
@@ -281,8 +305,8 @@ final class APIFront: HTTPRequestReceiver {
     /// `Impersonate-Extra-KEY: VALUE`, where the key may be percent-encoded.
     private static func extra(in headers: HTTPHeaders) -> [UserInfo.Extra] {
         var extra: [UserInfo.Extra] = []
-        for (name, value) in headers where name.lowercased().hasPrefix(extraPrefix) {
-            let coded = String(name.dropFirst(extraPrefix.utf8.count)).lowercased()
+        for (name, value) in headers where name.lowercased().hasBytePrefix(extraPrefix) {
+            let coded = String(name.dropFirstBytes(extraPrefix.utf8.count)).lowercased()
             let key = coded.removingPercentEncoding ?? coded
             if let index = extra.firstIndex(where: { $0.name == key }) {
                 extra[index].values.append(value)
@@ -300,7 +324,7 @@ final class APIFront: HTTPRequestReceiver {
 
     private static func isYAML(_ contentType: String) -> Bool {
         guard contentType != "application/json" else { return false }
-        let type = contentType.split(separator: ";").first.map { $0.lowercased() } ?? ""
-        return type.hasSuffix("yaml")
+        let type = contentType.splitBytes(separator: ";").first.map { $0.lowercased() } ?? ""
+        return type.hasByteSuffix("yaml")
     }
 }

@@ -19,14 +19,32 @@ extension ClusterRoutes {
 
     // MARK: Join
 
+    private static let joinBytesMax = 64 * 1024
+
+    /// Reads a join request whose token is valid, on the client's own thread.
+    static func authenticate(
+        _ body: [UInt8], _ view: RequestView?
+    ) throws(StatusError) -> JoinRequest {
+        guard body.count <= joinBytesMax, let request = JoinRequest(reading: body) else {
+            throw malformedJoin
+        }
+        guard let view else { throw noAuthority }
+        try DaemonCore.joinToken(request.tokenID, in: view.snapshot, at: .now) {
+            isEqualInConstantTime($0, request.tokenSecret)
+        }
+        return request
+    }
+
+    private static let malformedJoin = StatusError(.badRequest, "malformed join request")
+
     /// Certifies a newcomer. The certificate is handed out only when the cluster has written down
     /// that it did, so that it can be barred.
     func admit(
-        _ body: [UInt8], with shell: isolated DaemonShell, _ reply: @escaping Reply
+        _ request: JoinRequest, with shell: isolated DaemonShell, _ reply: @escaping Reply
     ) throws {
-        guard let request = JoinRequest(reading: body),
-            let name = MachineName(request.name), IPv4Address(request.address) != nil
-        else { throw StatusError(.badRequest, "malformed join request") }
+        guard let name = MachineName(request.name), IPv4Address(request.address) != nil else {
+            throw Self.malformedJoin
+        }
         let refusal = shell.core.refusal(
             ofNewcomer: name, tokenID: request.tokenID, isUpgraded: request.version != nil
         ) {
@@ -122,7 +140,7 @@ extension ClusterRoutes {
         _ query: String, with shell: isolated DaemonShell, _ reply: @escaping Reply
     ) throws {
         let book = shell.core.identities
-        let seconds = query.hasPrefix("keepOldSeconds=") ? Int64(query.dropFirst(15)) : nil
+        let seconds = query.hasBytePrefix("keepOldSeconds=") ? Int64(query.dropFirstBytes(15)) : nil
         guard let seconds, (0...31_536_000).contains(seconds) else {
             throw StatusError(.badRequest, "keepOldSeconds must be 0 to 31536000")
         }

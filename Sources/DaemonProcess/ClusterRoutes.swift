@@ -8,6 +8,7 @@ import HTTP
 import HostSystem
 import JSON
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import NodeConfiguration
@@ -64,21 +65,33 @@ package struct ClusterRoutes: Sendable {
         self.shell = shell
     }
 
-    /// Answers a path of podmesh's own; false for any other.
-    func take(_ request: HTTPRequest, _ exchange: HTTPExchange) -> Bool {
-        guard request.head.uri.hasPrefix(Self.prefix) else { return false }
+    /// Whether ``respond(to:_:)`` takes the request. The API authorizes two of these paths first.
+    func takes(_ request: HTTPRequest) -> Bool {
+        guard request.head.uri.hasBytePrefix(Self.prefix) else { return false }
+        let path = APIFront.split(request.head.uri).0
+        return request.head.method != .GET
+            || path != DaemonShell.gossipPath && path != Self.failoverPath
+    }
+
+    /// Nothing that a stranger sends reaches the daemon's loop.
+    func respond(to request: HTTPRequest, _ exchange: HTTPExchange) {
         let (path, query) = APIFront.split(request.head.uri)
         switch (request.head.method, path) {
         case (.GET, ClusterJoin.authorityPath):
-            onLoop(exchange, type: "application/x-pem-file") {
-                Array($0.identity.trustedPEM.utf8)
-            }
+            exchange.respond(
+                code: 200, headers: [("content-type", "application/x-pem-file")],
+                body: shell.certificates.withLockedValue { $0.authorities })
         case (.GET, Self.certificatePath):
-            onLoop(exchange, type: "application/octet-stream") { $0.sealer.certificate.encoded }
+            exchange.respond(
+                code: 200, headers: [("content-type", "application/octet-stream")],
+                body: shell.certificates.withLockedValue { $0.gossip })
         case (.POST, ClusterJoin.joinPath):
-            onLoop(exchange) { try admit(request.body, with: $0, $1) }
-        // The API authorizes them first.
-        case (.GET, DaemonShell.gossipPath), (.GET, Self.failoverPath): return false
+            do throws(StatusError) {
+                let join = try Self.authenticate(request.body, shell.view.withLockedValue { $0 })
+                onLoop(exchange) { try admit(join, with: $0, $1) }
+            } catch {
+                exchange.refuse(error)
+            }
         case (.GET, Self.usagePath) where request.isFromMachine:
             onLoop(exchange) { ($0.core.usageReport?.json ?? [:]).bytes }
         default:
@@ -90,7 +103,6 @@ package struct ClusterRoutes: Sendable {
                     StatusError(.notFound, "the server could not find the requested resource"))
             }
         }
-        return true
     }
 
     /// Answers what only the machine's root may ask; false for an unknown path.
@@ -105,8 +117,8 @@ package struct ClusterRoutes: Sendable {
                     core: shell.core, now: .now, traffic: sealer.traffic)
                 return report.json.bytes
             }
-        case (.DELETE, _) where path.hasPrefix(Self.membersPath + "/"):
-            let name = String(path.dropFirst(Self.membersPath.count + 1))
+        case (.DELETE, _) where path.hasBytePrefix(Self.membersPath + "/"):
+            let name = String(path.dropFirstBytes(Self.membersPath.utf8.count + 1))
             onLoop(exchange) { try remove(name, query, with: $0, $1) }
         case (.POST, Self.leavePath):
             onLoop(exchange) { submit(.leave, to: $0, $1) { _ in Array("{}".utf8) } }
@@ -128,21 +140,22 @@ package struct ClusterRoutes: Sendable {
     typealias Reply = @Sendable (Result<[UInt8], any Error>) -> Void
 
     private func onLoop(
-        _ exchange: HTTPExchange, type: String = "application/json",
+        _ exchange: HTTPExchange,
         _ answer: @escaping @Sendable (isolated DaemonShell) throws -> [UInt8]
     ) {
-        onLoop(exchange, type: type) { shell, reply in reply(.success(try answer(shell))) }
+        onLoop(exchange) { shell, reply in reply(.success(try answer(shell))) }
     }
 
     /// For answers that come later.
     private func onLoop(
-        _ exchange: HTTPExchange, type: String = "application/json",
+        _ exchange: HTTPExchange,
         _ answer: @escaping @Sendable (isolated DaemonShell, @escaping Reply) throws -> Void
     ) {
         let reply: Reply = { result in
             switch result {
             case .success(let body):
-                exchange.respond(code: 200, headers: [("content-type", type)], body: body)
+                exchange.respond(
+                    code: 200, headers: [("content-type", "application/json")], body: body)
             case .failure(let error):
                 exchange.refuse(
                     error as? StatusError ?? StatusError(.internalError, "\(error)"))

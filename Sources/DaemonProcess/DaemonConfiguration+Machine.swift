@@ -4,6 +4,7 @@ import ClusterSetup
 import Control
 import Daemon
 import Gossip
+import HostFacts
 import HostSystem
 import Kubelet
 import NodeConfiguration

@@ -64,7 +64,10 @@ actor DaemonShell {
     nonisolated let trust: MachineTrust
     nonisolated let identityDirectory: IdentityDirectory
     /// What the identity file holds.
-    var identity: IdentityDirectory.Contents
+    var identity: IdentityDirectory.Contents {
+        didSet { certificates.withLockedValue { $0 = PublicCertificates(identity) } }
+    }
+    nonisolated let certificates: NIOLockedValueBox<PublicCertificates>
     var keyRotation: StorageKeyRotation
     let vaultKey: GossipIdentity
     /// The authorities' private keys by their ids, once the Store has told them.
@@ -137,6 +140,7 @@ actor DaemonShell {
     ) {
         self.configuration = configuration
         self.identity = identity.contents
+        certificates = NIOLockedValueBox(PublicCertificates(identity.contents))
         keyRotation = StorageKeyRotation(
             keyCount: identity.contents.storageKeys?.entries.count ?? 0)
         identityDirectory = identity.directory

@@ -1,6 +1,7 @@
 import Ceph
 import ContainerRuntime
 import Daemon
+import HostFacts
 import HostSystem
 import Kubelet
 import Logging

@@ -19,7 +19,7 @@ package struct ClientConfiguration: Sendable {
 
     /// The files that kubectl would read; without any, the one that every node has.
     package static func defaultPaths(in environment: [String: String]) -> [String] {
-        let listed: [Substring] = (environment["KUBECONFIG"] ?? "").split(separator: ":")
+        let listed: [Substring] = (environment["KUBECONFIG"] ?? "").splitBytes(separator: ":")
         guard listed.isEmpty else { return listed.map(String.init) }
         let own: String = (environment["HOME"] ?? "") + "/.kube/config"
         let ofNode: String = "/etc/podmesh/kubeconfig"

@@ -27,7 +27,7 @@ struct KubeconfigFiles {
             }
             guard let name = self[field] else { return nil }
             let directory: URL = URL(fileURLWithPath: path).deletingLastPathComponent()
-            let file: String = name.hasPrefix("/") ? name : "\(directory.path)/\(name)"
+            let file: String = name.hasBytePrefix("/") ? name : "\(directory.path)/\(name)"
             do {
                 return try SystemFile.bytes(of: file)
             } catch {

@@ -1,3 +1,4 @@
+import Base
 import CDashboardPage
 
 /// A file of the page, as it is embedded in the binary.
@@ -11,7 +12,7 @@ package struct PageFile {
 
     package init?(named name: String) {
         var count: Int = 0
-        guard let type = name.split(separator: ".").last.flatMap({ Self.types[$0] }),
+        guard let type = name.splitBytes(separator: ".").last.flatMap({ Self.types[$0] }),
             let start = dashboard_page_file(name, &count)
         else { return nil }
         bytes = Array(UnsafeBufferPointer(start: start, count: count))

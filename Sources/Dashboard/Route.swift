@@ -1,3 +1,4 @@
+import Base
 package import NIOHTTP1
 package import Objects
 
@@ -24,7 +25,7 @@ package enum Route: Equatable, Sendable {
         let origins: [String] = head.headers["origin"]
         guard origins == hosts.map({ "http://\($0)" }) || origins.isEmpty && head.method == .GET
         else { throw StatusError(.forbidden, "wrong Origin header; only the page itself may ask") }
-        let parts: [String] = head.uri.split(separator: "/").map(String.init)
+        let parts: [String] = head.uri.splitBytes(separator: "/").map(String.init)
         guard head.method == (parts == ["session"] ? .POST : .GET) else {
             throw StatusError(.methodNotAllowed, "the dashboard is read-only; use kubectl")
         }
@@ -49,7 +50,7 @@ package enum Route: Equatable, Sendable {
     }
 
     static func isName(_ text: String) -> Bool {
-        (1...253).contains(text.utf8.count) && !text.hasPrefix(".")
+        (1...253).contains(text.utf8.count) && !text.hasBytePrefix(".")
             && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) }
     }
 }

@@ -1,5 +1,5 @@
 import Foundation
-import Kubelet
+import Objects
 import OutboundHTTP
 
 /// Where an API server listens.

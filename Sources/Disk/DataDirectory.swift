@@ -106,7 +106,7 @@ package final class DataDirectory {
         let file = "\(path)/cluster-id"
         guard access(file, F_OK) == 0 || errno != ENOENT else { return nil }
         let bytes = try File(opening: file, O_RDONLY).read(countMax: 256)
-        guard let text = String(validating: bytes, as: UTF8.self), text.hasSuffix("\n"),
+        guard let text = String(validating: bytes, as: UTF8.self), text.hasByteSuffix("\n"),
             text.utf8.count > 1
         else {
             throw ShellError(

@@ -54,7 +54,7 @@ package struct LogSegment {
 
     /// Nil when the name is not that of a segment.
     static func number(ofName name: String) -> UInt64? {
-        guard name.utf8.count == 20, name.hasPrefix("log-"),
+        guard name.utf8.count == 20, name.hasBytePrefix("log-"),
             let number = UInt64(name.dropFirst(4), radix: 16), Self.name(number) == name
         else { return nil }
         return number

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 package import HostSystem
 
@@ -116,7 +117,7 @@ extension WriteAheadLog {
         for name in try Folder.list(directory) {
             if let number = LogSegment.number(ofName: name) {
                 numbers.append(number)
-            } else if name.hasSuffix(".tmp") {
+            } else if name.hasByteSuffix(".tmp") {
                 try Folder.remove("\(directory)/\(name)")
             }
         }

@@ -151,8 +151,8 @@ private enum MemoryGauge {
         var buffer = [UInt8](repeating: 0, count: 4_096)
         let count = read(file, &buffer, buffer.count)
         guard count > 0 else { return nil }
-        let lines = String(decoding: buffer[..<count], as: UTF8.self).split(separator: "\n")
-        let line = lines.first { $0.hasPrefix("VmHWM:") }
+        let lines = String(decoding: buffer[..<count], as: UTF8.self).splitBytes(separator: "\n")
+        let line = lines.first { $0.hasBytePrefix("VmHWM:") }
         let digits = line?.filter(\.isNumber) ?? ""
         return Int(digits).map { $0 * 1_024 }
     }

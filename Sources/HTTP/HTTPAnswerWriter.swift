@@ -1,3 +1,4 @@
+import Base
 import NIOCore
 import NIOHTTP1
 
@@ -27,7 +28,7 @@ struct HTTPAnswerHead {
 
     var isJSON: Bool {
         fields.contains {
-            $0.name.isHeader("content-type") && $0.value.hasPrefix("application/json")
+            $0.name.isHeader("content-type") && $0.value.hasBytePrefix("application/json")
         }
     }
 

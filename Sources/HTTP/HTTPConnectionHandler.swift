@@ -45,7 +45,9 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler
         let decoder = ByteToMessageHandler(
             HTTPRequestDecoder(
                 leftOverBytesStrategy: .forwardBytes,
-                limitConfiguration: collector.limits.version1Decoder))
+                limitConfiguration: collector.limits.version1Decoder),
+            // What follows a request for an upgrade waits here until that is granted.
+            maximumBufferSize: 4 * collector.limits.refusedHeadBytes)
         try channel.pipeline.syncOperations.addHandlers(
             decoder, HTTPConnectionHandler(collector, decoder))
     }

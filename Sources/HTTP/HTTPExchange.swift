@@ -285,10 +285,9 @@ package final class HTTPExchange: Sendable {
         channel.closeFuture.whenComplete { _ in self.connectionDidClose() }
     }
 
-    /// Hands the connection's bytes to handlers that also write the answer's head.
-    package func tunnel(configure: @escaping @Sendable (any Channel) throws -> Void) {
-        channel.eventLoop.execute { [self] in becomeByteStream(configure) }
-    }
+    /// Hands the connection's bytes to handlers that also write the answer's head. On the
+    /// connection's event loop.
+    package func tunnel(configure: (any Channel) throws -> Void) { becomeByteStream(configure) }
 
     private func becomeByteStream(_ configure: (any Channel) throws -> Void) {
         state.withLockedValue { $0.onClose = nil }

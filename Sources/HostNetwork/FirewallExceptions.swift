@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 package import NodeConfiguration
@@ -20,7 +21,7 @@ package struct FirewallExceptions: Sendable {
     /// For `iptables-restore --noflush`, given what `iptables --list-rules` prints. Nil if no
     /// firewall is in the way, or the exceptions are there.
     package func script(given listing: String) -> String? {
-        let lines: [Substring] = listing.split(separator: "\n")
+        let lines: [Substring] = listing.splitBytes(separator: "\n")
         let rules: [String: [String]] = [
             "INPUT": [bridge, PodTunnel.device, WireGuardRules.device].map {
                 "-i \($0) -s \(podCIDR)"
@@ -35,10 +36,11 @@ package struct FirewallExceptions: Sendable {
             let chain: String = "PODMESH-\(hook)"
             let isDropping: Bool = lines.contains { line in
                 line == "-P \(hook) DROP"
-                    || line.hasPrefix("-A \(hook) -j REJECT") || line == "-A \(hook) -j DROP"
+                    || line.hasBytePrefix("-A \(hook) -j REJECT") || line == "-A \(hook) -j DROP"
             }
             let isLinked: Bool = lines.contains("-A \(hook) -j \(chain)")
-            guard isDropping, !isLinked || !lines.contains(where: { $0.hasPrefix("-A \(chain) ") })
+            guard isDropping,
+                !isLinked || !lines.contains(where: { $0.hasBytePrefix("-A \(chain) ") })
             else { return [] }
             return [":\(chain) - [0:0]"] + (rules[hook] ?? []).map { "-A \(chain) \($0) -j ACCEPT" }
                 + (isLinked ? [] : ["-I \(hook) -j \(chain)"])

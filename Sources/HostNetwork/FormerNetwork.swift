@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import HostSystem
 import NodeConfiguration
@@ -19,7 +20,7 @@ struct FormerNetwork: Codable, Sendable {
     /// Removes or renames what the configuration no longer asks for, and records it.
     static func replace(with node: MachineConfiguration) throws(ShellError) {
         // A daemon on loopback, such as a benchmark's, may run beside the machine's real one.
-        guard !node.address.hasPrefix("127.") else { return }
+        guard !node.address.hasBytePrefix("127.") else { return }
         let former: FormerNetwork? = recorded
         try former?.withdraw(for: node)
         let next: FormerNetwork = FormerNetwork(

@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import HostSystem
 import JSON
@@ -18,7 +19,7 @@ struct HostPortRules {
                 mappings.array?.isEmpty == false,
                 let range = result["ips"]?.array?.first?["address"]?.string
             else { return nil }
-            (self.id, address) = (id, String(range.prefix { $0 != "/" }))
+            (self.id, address) = (id, String(range.prefix(beforeByte: "/")))
             request = [
                 "cniVersion": "0.4.0", "name": "podmesh", "type": "portmap",
                 "runtimeConfig": ["portMappings": mappings], "prevResult": result,
@@ -28,7 +29,7 @@ struct HostPortRules {
         /// The cache outlives a reboot, and the record of the address does not.
         var isLive: Bool {
             let path: String = "\(CNIConfiguration.addressDirectory)/podmesh/\(address)"
-            return (try? SystemFile.text(of: path))?.hasPrefix(id) == true
+            return (try? SystemFile.text(of: path))?.hasBytePrefix(id) == true
         }
     }
 
@@ -46,13 +47,13 @@ struct HostPortRules {
             try run("DEL", for: sandbox)
         }
         let sandboxes: [Sandbox] = ((try? Folder.list(Self.cache)) ?? [])
-            .filter { $0.hasPrefix("podmesh-") }
+            .filter { $0.hasBytePrefix("podmesh-") }
             .compactMap { try? Sandbox(JSON(parsing: SystemFile.bytes(of: "\(Self.cache)/\($0)"))) }
             .filter(\.isLive)
         guard !sandboxes.isEmpty else { return }
         let rules: String = try SystemCommand.run("iptables", ["--wait", "-t", "nat", "-S"])
-        let isHooked: Bool = rules.split(separator: "\n").contains {
-            $0.hasPrefix("-A PREROUTING ") && $0.hasSuffix(" CNI-HOSTPORT-DNAT")
+        let isHooked: Bool = rules.splitBytes(separator: "\n").contains {
+            $0.hasBytePrefix("-A PREROUTING ") && $0.hasByteSuffix(" CNI-HOSTPORT-DNAT")
         }
         for sandbox in sandboxes where !isHooked || !rules.contains(sandbox.id) {
             restored[sandbox.id] = sandbox

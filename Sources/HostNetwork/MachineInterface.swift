@@ -23,11 +23,11 @@ package struct MachineInterface: Equatable, Sendable {
 
     /// Reads what `ip -o -4 addr show` lists.
     package init?(of address: String, in listing: String) {
-        for line in listing.split(separator: "\n") {
-            let words = line.split(separator: " ").map(String.init)
+        for line in listing.splitBytes(separator: "\n") {
+            let words = line.splitBytes(separator: " ").map(String.init)
             // A point-to-point address is followed by `peer` and the other end's network.
             let isPaired: Bool = words.count > 5 && words[3] == address && words[4] == "peer"
-            guard words.count > 3, isPaired || words[3].hasPrefix("\(address)/"),
+            guard words.count > 3, isPaired || words[3].hasBytePrefix("\(address)/"),
                 let segment = IPv4Network(words[isPaired ? 5 : 3])
             else { continue }
             self.init(name: words[1], segment: segment)

@@ -1,3 +1,4 @@
+import Base
 import Daemon
 
 /// What another program may have taken from the kernel.
@@ -71,7 +72,7 @@ package struct NetlinkDecoder: Sendable {
             if table == "nat", kind == .deleteRule, Self.text(2, in: body) == "PREROUTING" {
                 return .hostPorts
             }
-            if kind == .deleteTable, table.hasPrefix("podmesh") { deletedTables.insert(table) }
+            if kind == .deleteTable, table.hasBytePrefix("podmesh") { deletedTables.insert(table) }
             if kind == .newTable { deletedTables.remove(table) }
             return table == "nat" && kind == .deleteTable ? .hostPorts : []
         }

@@ -103,7 +103,7 @@ package final class ProxyHealthServer: Sendable {
         let answer: @Sendable (_ path: String) -> Answer?
 
         func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
-            let path = String(request.head.uri.prefix { $0 != "?" })
+            let path = String(request.head.uri.prefix(beforeByte: "?"))
             let answer = self.answer(path) ?? .notFound
             let headers = [("Content-Type", answer.type), ("X-Content-Type-Options", "nosniff")]
             exchange.respond(

@@ -1,3 +1,4 @@
+import Base
 package import Daemon
 import Foundation
 import HostSystem
@@ -93,8 +94,8 @@ extension PodRoute {
     /// Those that `ip route show` lists.
     package static func routes(in listing: String) -> Set<PodRoute> {
         Set(
-            listing.split(separator: "\n").compactMap { line in
-                let words = line.split(separator: " ").map(String.init)
+            listing.splitBytes(separator: "\n").compactMap { line in
+                let words = line.splitBytes(separator: " ").map(String.init)
                 guard words.count > 2, words[1] == "via" else { return nil }
                 return PodRoute(
                     podCIDR: words[0], gateway: words[2],

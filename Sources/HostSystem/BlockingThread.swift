@@ -24,7 +24,7 @@ package func onThreadOfItsOwn<Value: Sendable>(
 }
 
 /// Runs work on a new thread; throws when there is none left, which `Thread` would not say.
-func startThread(_ work: @escaping @Sendable () -> Void) throws {
+package func startThread(_ work: @escaping @Sendable () -> Void) throws {
     let job = Unmanaged.passRetained(ThreadJob(work))
     var thread = pthread_t()
     let code = pthread_create(&thread, nil, { argument in

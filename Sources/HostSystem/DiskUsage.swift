@@ -9,19 +9,19 @@ package struct DiskUsage {
     package init(below path: String) {
         var found = stat()
         guard lstat(path, &found) == 0 else { return }
-        add(path, found, device: found.st_dev)
+        add(found)
+        guard found.isDirectory else { return }
+        // What cannot be read is not counted.
+        try? Directory(path: path).walk { _, _, entry in
+            guard entry.st_dev == found.st_dev else { return false }
+            add(entry)
+            return true
+        }
     }
 
-    private mutating func add(_ path: String, _ entry: stat, device: dev_t) {
+    private mutating func add(_ entry: stat) {
         bytes &+= Int64(entry.st_blocks) &* 512
         inodes += 1
-        guard entry.st_mode & S_IFMT == S_IFDIR else { return }
-        for name in Folder.names(in: path) ?? [] {
-            let child = "\(path)/\(name)"
-            var found = stat()
-            guard lstat(child, &found) == 0, found.st_dev == device else { continue }
-            add(child, found, device: device)
-        }
     }
 
     /// Saturates: servers of files tell of more room than any number of bytes holds.

@@ -27,39 +27,27 @@ package enum FileTree {
     /// Removes a file or a folder with all below it; succeeds when there is none. Fails at a mount
     /// point without entering it.
     package static func remove(_ path: String) throws {
-        var hasLifted = false
-        repeat {
-            hasLifted = false
-            try remove(path, below: path, &hasLifted)
-        } while hasLifted
+        let top = FileName(path.utf8)
+        guard try !removeUnlessFull(top, in: AT_FDCWD) else { return }
+        let descriptor = open(path, Directory.pathOnly | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard descriptor >= 0 else { throw SystemError("remove \(path)") }
+        try Directory(descriptor: descriptor).walk { directory, name, _ in
+            try !removeUnlessFull(name, in: directory.descriptor)
+        } leave: { directory, name in
+            _ = try removeUnlessFull(name, in: directory.descriptor)
+        }
+        guard rmdir(path) == 0 || errno == ENOENT else { throw SystemError("remove \(path)") }
     }
 
-    /// How long a path below the folder may grow. Containers can nest folders deeper than any path
-    /// reaches; those go on from the top, in another round.
-    private static let pathBytesMax = 2_048
-
-    private static func remove(_ path: String, below top: String, _ hasLifted: inout Bool) throws {
-        if unlink(path) == 0 || errno == ENOENT { return }
-        guard errno == EISDIR || errno == EPERM else { throw SystemError("remove \(path)") }
+    /// False for a directory that has entries.
+    private static func removeUnlessFull(_ name: FileName, in directory: Int32) throws -> Bool {
+        if unlinkat(directory, name.cString, 0) == 0 || errno == ENOENT { return true }
+        guard errno == EISDIR || errno == EPERM else { throw SystemError("remove \(name)") }
         // rmdir(2) fails with EBUSY on a mount point before it checks for entries. Unlike device
         // numbers and the mount table, that holds for bind mounts and for any spelling of the path.
-        if rmdir(path) == 0 || errno == ENOENT { return }
-        guard errno == ENOTEMPTY || errno == EEXIST else { throw SystemError("remove \(path)") }
-        guard path.utf8.count - top.utf8.count < pathBytesMax else {
-            var folder = stat()
-            guard lstat(path, &folder) == 0 else { throw SystemError("stat \(path)") }
-            guard rename(path, "\(top)/..\(folder.st_ino)") == 0 else {
-                throw SystemError("move \(path)")
-            }
-            hasLifted = true
-            return
-        }
-        for name in try entries(of: path) {
-            try remove("\(path)/\(name)", below: top, &hasLifted)
-        }
-        guard rmdir(path) == 0 || errno == ENOENT || hasLifted else {
-            throw SystemError("remove \(path)")
-        }
+        if unlinkat(directory, name.cString, AT_REMOVEDIR) == 0 || errno == ENOENT { return true }
+        guard errno == ENOTEMPTY || errno == EEXIST else { throw SystemError("remove \(name)") }
+        return false
     }
 
     /// Where a symbolic link leads; nil when it is none.

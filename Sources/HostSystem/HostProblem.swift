@@ -1,3 +1,4 @@
+import Base
 import Glibc
 
 /// Something about a machine that keeps podmesh from working, and the command that fixes it.
@@ -21,7 +22,7 @@ package enum Programs {
     /// Nil when no directory of `PATH` has it.
     package static func path(of name: String) -> String? {
         let directories: String = getenv("PATH").map { String(cString: $0) } ?? ""
-        return directories.split(separator: ":").map { "\($0)/\(name)" }
+        return directories.splitBytes(separator: ":").map { "\($0)/\(name)" }
             .first { access($0, X_OK) == 0 }
     }
 
@@ -32,6 +33,7 @@ package enum Programs {
 
     package static func version(in text: String) -> [Int] {
         text.split { !$0.isNumber && $0 != "." }.lazy
-            .map { $0.split(separator: ".").compactMap { Int($0) } }.first { $0.count > 1 } ?? []
+            .map { $0.splitBytes(separator: ".").compactMap { Int($0) } }.first { $0.count > 1 }
+            ?? []
     }
 }

@@ -1,10 +1,12 @@
+import Base
+
 /// Where the package has put its files, found from the running binary.
 package enum Installation {
     package static var binary: String { FileTree.target(of: "/proc/self/exe") ?? "podmesh" }
 
     /// Holds the sandbox image as `pause.tar`.
     package static var imageDirectory: String {
-        "/" + binary.split(separator: "/").dropLast(2).joined(separator: "/")
+        "/" + binary.splitBytes(separator: "/").dropLast(2).joined(separator: "/")
             + "/share/podmesh/images"
     }
 }

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 
 /// Whether the machine itself is going off, or only its daemon is told to end.
@@ -9,6 +10,6 @@ package enum MachinePower {
         let state = try? await onBlockingThread {
             try SystemCommand.run("sh", ["-c", "systemctl is-system-running 2>/dev/null || :"])
         }
-        return state?.hasPrefix("stopping") ?? false
+        return state?.hasBytePrefix("stopping") ?? false
     }
 }

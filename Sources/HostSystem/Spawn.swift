@@ -1,3 +1,4 @@
+import Base
 import Glibc
 
 /// Starts a program with default signal handling, and with no descriptor but those it is given.
@@ -26,6 +27,10 @@ struct Spawn {
     func start(
         standard: [Int32], inheriting: [Int32] = [], inNewSession: Bool = false
     ) throws(ShellError) -> Int32 {
+        guard !(arguments + environment).contains(where: \.containsNUL) else {
+            throw ShellError(
+                .badRequest, "start \(program)", underlying: "an argument contains a NUL character")
+        }
         var files: posix_spawn_file_actions_t = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&files)
         defer { posix_spawn_file_actions_destroy(&files) }

@@ -97,7 +97,7 @@ extension JSON {
         switch (self, applied) {
         case (.object(let live), .object(let changes)) where !(schema?.isAtomicMap ?? false):
             var result = live
-            var removed: Set<String> = []
+            var removed: [String] = []
             for (name, value) in changes {
                 let member = schema?.member(name)
                 if !value.isNull {
@@ -106,7 +106,7 @@ extension JSON {
                     if member?.isNullable ?? true {
                         result[name] = value
                     } else {
-                        removed.insert(name)
+                        removed.append(name)
                     }
                 }
             }
@@ -173,12 +173,12 @@ extension JSON {
         switch self {
         case .object(let members) where !(schema?.isAtomicMap ?? false):
             var result = members
-            var removed: Set<String> = []
+            var removed: [String] = []
             for (element, child) in removal.sortedChildren {
                 guard let name = element.fieldName, let value = members[name] else { continue }
                 let kept = keep[element] ?? FieldSet()
                 if kept.isEmpty {
-                    removed.insert(name)
+                    removed.append(name)
                 } else {
                     result[name] = value.pruned(
                         child, keeping: kept, schema: schema?.member(name))

@@ -1,3 +1,5 @@
+import Base
+
 /// A set of places in a document, as server-side apply keeps for each manager
 /// (`structured-merge-diff`'s `fieldpath.Set`). Its JSON form is `metav1.FieldsV1`.
 ///
@@ -25,16 +27,16 @@ public struct FieldSet: Sendable, Equatable {
 
         /// Reads a member name of `FieldsV1`; nil when it is none.
         public init?(parsing text: String) {
-            let body = String(text.dropFirst(2))
-            if text.hasPrefix("f:") {
+            let body = String(text.dropFirstBytes(2))
+            if text.hasBytePrefix("f:") {
                 self.text = text
-            } else if text.hasPrefix("k:"), let json = try? JSON(parsing: body),
+            } else if text.hasBytePrefix("k:"), let json = try? JSON(parsing: body),
                 let pairs = json.object
             {
                 self = .key(pairs.map { ($0.name, $0.value) })
-            } else if text.hasPrefix("v:"), let json = try? JSON(parsing: body) {
+            } else if text.hasBytePrefix("v:"), let json = try? JSON(parsing: body) {
                 self = .value(json)
-            } else if text.hasPrefix("i:"), Int(body) != nil {
+            } else if text.hasBytePrefix("i:"), Int(body) != nil {
                 self.text = text
             } else {
                 return nil
@@ -44,16 +46,22 @@ public struct FieldSet: Sendable, Equatable {
         fileprivate init(text: String) { self.text = text }
 
         public var fieldName: String? {
-            text.hasPrefix("f:") ? String(text.dropFirst(2)) : nil
+            text.hasBytePrefix("f:") ? String(text.dropFirstBytes(2)) : nil
         }
 
         public static func < (left: PathElement, right: PathElement) -> Bool {
-            left.text < right.text
+            ExactText(left.text) < ExactText(right.text)
         }
+
+        public static func == (left: PathElement, right: PathElement) -> Bool {
+            left.text.isExactly(right.text)
+        }
+
+        public func hash(into hasher: inout Hasher) { ExactText(text).hash(into: &hasher) }
 
         /// The form in conflict messages: `.name`, `[name="web"]`, `["value"]` or `[0]`.
         public var description: String {
-            let body = String(text.dropFirst(2))
+            let body = String(text.dropFirstBytes(2))
             switch text.utf8.first {
             case UInt8(ascii: "f"): return "." + body
             case UInt8(ascii: "k"):

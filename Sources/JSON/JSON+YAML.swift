@@ -1,3 +1,5 @@
+import Base
+
 extension JSON {
     /// The value in the block style of YAML, with its names in order. Readers of YAML 1.1 and 1.2
     /// make the same value of it.
@@ -85,7 +87,7 @@ private struct YAMLWriter {
     /// Whether a text means itself without quotes. What begins with a letter is no number or time.
     private static func isPlain(_ text: String) -> Bool {
         func isLetter(_ byte: UInt8) -> Bool { (0x61...0x7A).contains(byte | 0x20) }
-        guard let first = text.utf8.first, isLetter(first), !text.hasSuffix(":") else {
+        guard let first = text.utf8.first, isLetter(first), !text.hasByteSuffix(":") else {
             return false
         }
         return text.utf8.allSatisfy { isLetter($0) || "0123456789-./:_".utf8.contains($0) }

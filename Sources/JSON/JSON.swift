@@ -1,3 +1,5 @@
+import Base
+
 /// A JSON document as a value (RFC 8259).
 ///
 /// Kubernetes documents are trees of unknown shape until a schema has looked at them, so
@@ -16,6 +18,20 @@ public enum JSON: Sendable, Equatable {
 }
 
 extension JSON {
+    /// Strings are equal when their bytes are.
+    public static func == (left: JSON, right: JSON) -> Bool {
+        switch (left, right) {
+        case (.null, .null): true
+        case (.bool(let left), .bool(let right)): left == right
+        case (.integer(let left), .integer(let right)): left == right
+        case (.number(let left), .number(let right)): left == right
+        case (.string(let left), .string(let right)): left.isExactly(right)
+        case (.array(let left), .array(let right)): left == right
+        case (.object(let left), .object(let right)): left == right
+        default: false
+        }
+    }
+
     public var string: String? {
         guard case .string(let text) = self else { return nil }
         return text

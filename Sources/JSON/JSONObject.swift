@@ -1,10 +1,12 @@
+import Base
+
 /// The members of a JSON object in the order of the text, with unique names.
 ///
 /// Objects of manifests are small, so a lookup scans; past ``indexThreshold`` members an index
 /// is kept, so that a hostile document of a million names costs no quadratic time.
 public struct JSONObject: Sendable {
     private var members: [Member] = []
-    private var index: [String: Int]?
+    private var index: [ExactText: Int]?
 
     private static let indexThreshold = 16
 
@@ -49,7 +51,7 @@ public struct JSONObject: Sendable {
             case (nil, let value?):
                 members.append(Member(name, value))
                 if index != nil {
-                    index?[name] = members.count - 1
+                    index?[ExactText(name)] = members.count - 1
                 } else if members.count > Self.indexThreshold {
                     rebuildIndex()
                 }
@@ -77,10 +79,10 @@ public struct JSONObject: Sendable {
     }
 
     private func position(of name: String) -> Int? {
-        if let index { return index[name] }
+        if let index { return index[ExactText(name)] }
         // Most names differ in length, which is seen without a look at their letters.
         let length = name.utf8.count
-        return members.firstIndex { $0.name.utf8.count == length && $0.name == name }
+        return members.firstIndex { $0.name.utf8.count == length && $0.name.isExactly(name) }
     }
 
     private mutating func rebuildIndex() {
@@ -88,17 +90,18 @@ public struct JSONObject: Sendable {
             index = nil
             return
         }
-        var fresh: [String: Int] = [:]
-        for (position, member) in members.enumerated() { fresh[member.name] = position }
+        var fresh: [ExactText: Int] = [:]
+        for (position, member) in members.enumerated() { fresh[ExactText(member.name)] = position }
         index = fresh
     }
 }
 
 extension JSONObject {
     /// Removes many members at the cost of one.
-    public mutating func remove(_ names: Set<String>) {
+    public mutating func remove(_ names: [String]) {
         guard !names.isEmpty else { return }
-        members.removeAll { names.contains($0.name) }
+        let doomed = Set(names.map(ExactText.init))
+        members.removeAll { doomed.contains(ExactText($0.name)) }
         rebuildIndex()
     }
 }
@@ -132,7 +135,7 @@ extension JSONObject: Equatable {
         if left.isSame(as: right) { return true }
         for position in left.members.indices {
             // Nearly always the order is the same.
-            if left.members[position].name == right.members[position].name {
+            if left.members[position].name.isExactly(right.members[position].name) {
                 guard left.members[position].value == right.members[position].value else {
                     return false
                 }
@@ -174,7 +177,7 @@ extension JSONObject {
                 object.members[position].value = value
                 return true
             }
-            if object.index != nil { object.index?[copy name] = object.members.count }
+            if object.index != nil { object.index?[ExactText(copy name)] = object.members.count }
             object.members.append(Member(name, value))
             if object.index == nil, object.members.count > JSONObject.indexThreshold {
                 object.rebuildIndex()

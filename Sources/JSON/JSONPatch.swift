@@ -1,3 +1,5 @@
+import Base
+
 /// A JSON Patch (RFC 6902). Errors are worded as those of the library behind Kubernetes' API.
 public struct JSONPatch: Sendable, Equatable {
     /// One operation with its pointers split and unescaped (RFC 6901).
@@ -238,10 +240,10 @@ extension JSONPatch {
         public init(names: [String]) { self.names = names }
 
         public init(_ text: String) throws(PatchError) {
-            guard text.isEmpty || text.hasPrefix("/") else {
+            guard text.isEmpty || text.hasBytePrefix("/") else {
                 throw PatchError("JSON pointer must be empty or start with \"/\": \"\(text)\"")
             }
-            names = text.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
+            names = text.splitBytes(separator: "/", omittingEmptySubsequences: false).dropFirst()
                 .map { Self.unescaped($0) }
         }
 
@@ -269,7 +271,8 @@ extension JSONPatch {
         }
 
         private static func replacing(_ text: String, _ old: String, _ new: String) -> String {
-            text.contains(old) ? text.split(separator: old, omittingEmptySubsequences: false)
+            text.containsBytes(old)
+                ? text.splitBytes(separator: old, omittingEmptySubsequences: false)
                 .joined(separator: new) : text
         }
     }

@@ -1,3 +1,5 @@
+import Base
+
 extension JSONTape {
     /// The members that occur twice, as paths such as `spec.containers[0].name`; strict field
     /// validation refuses those.
@@ -36,10 +38,11 @@ private struct DuplicateSearch {
                 path.removeLast()
             }
         case .object:
-            var names: Set<String> = []
+            var names: Set<ExactText> = []
             for _ in 0..<node.low {
                 path.append(.member(next))
-                let isNew = !node.isSpecial || names.insert(tape.string(at: next)).inserted
+                let isNew =
+                    !node.isSpecial || names.insert(ExactText(tape.string(at: next))).inserted
                 next = visit(next + 1, of: tape)
                 if !isNew, found.count < limit { found.append(text(of: tape)) }
                 path.removeLast()

@@ -3,10 +3,10 @@ extension JSON {
     public func merged(with patch: JSON) -> JSON {
         guard case .object(let changes) = patch else { return patch }
         var result = object ?? JSONObject()
-        var removed: Set<String> = []
+        var removed: [String] = []
         for (name, change) in changes {
             if change.isNull {
-                removed.insert(name)
+                removed.append(name)
             } else {
                 result[name] = (result[name] ?? .null).merged(with: change)
             }

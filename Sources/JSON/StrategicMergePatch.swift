@@ -1,3 +1,5 @@
+import Base
+
 extension JSON {
     /// Applies a strategic merge patch: as a merge patch, but lists merge by key where the schema
     /// says so, and the directives `$patch`, `$retainKeys`, `$setElementOrder/…` and
@@ -28,16 +30,16 @@ extension JSON {
 
 /// What an element of a list is known by: its value, or that of its merge key.
 private enum Identity: Hashable {
-    case string(String)
+    case string(ExactText)
     case integer(Int64)
-    case text(String)
+    case text(ExactText)
 
     init(_ value: JSON) {
         self =
             switch value {
-            case .string(let text): .string(text)
+            case .string(let text): .string(ExactText(text))
             case .integer(let number): .integer(number)
-            default: .text(value.text)
+            default: .text(ExactText(value.text))
             }
     }
 }
@@ -99,15 +101,15 @@ private enum StrategicMerge {
                 "unknown patch type: \(unknown.goText) in map: \(JSON.object(patch).goText)")
         }
         var result = try retaining(original, patch)
-        var removed: Set<String> = []
+        var removed: [String] = []
         for (name, value) in patch where name != directive && name != retainKeys {
             let list = listName(name)
-            if let list, name.hasPrefix(orderPrefix) {
+            if let list, name.hasBytePrefix(orderPrefix) {
                 try check(order: value, of: patch[list]?.array ?? [], schema?.member(list))
             }
             if let list, !isForemost(name, of: list, in: patch) { continue }
             if list == nil, value.isNull {
-                removed.insert(name)
+                removed.append(name)
                 continue
             }
             let target = list ?? name
@@ -121,8 +123,8 @@ private enum StrategicMerge {
     /// The list that a directive for a parallel list names.
     private static func listName(_ name: String) -> String? {
         guard name.utf8.first == UInt8(ascii: "$") else { return nil }
-        for prefix in [orderPrefix, deletePrefix] where name.hasPrefix(prefix) {
-            return String(name.dropFirst(prefix.count))
+        for prefix in [orderPrefix, deletePrefix] where name.hasBytePrefix(prefix) {
+            return String(name.dropFirstBytes(prefix.utf8.count))
         }
         return nil
     }
@@ -154,7 +156,7 @@ private enum StrategicMerge {
     private static func isForemost(
         _ name: String, of list: String, in patch: JSONObject
     ) -> Bool {
-        patch[list] == nil && (name.hasPrefix(orderPrefix) || patch[orderPrefix + list] == nil)
+        patch[list] == nil && (name.hasBytePrefix(orderPrefix) || patch[orderPrefix + list] == nil)
     }
 
     private static func retaining(
@@ -162,15 +164,14 @@ private enum StrategicMerge {
     ) throws(PatchError) -> JSONObject {
         guard let directive = patch[retainKeys] else { return original }
         let fault = PatchError("invalid patch format of retainKeys")
-        guard let names = (directive.array?.compactMap(\.string)).map({ Set($0) }) else {
-            throw fault
-        }
+        guard let kept = directive.array?.compactMap(\.string) else { throw fault }
+        let names = Set(kept.map(ExactText.init))
         for (name, value) in patch
-        where !value.isNull && !name.hasPrefix("$") && !names.contains(name) {
+        where !value.isNull && !name.hasBytePrefix("$") && !names.contains(ExactText(name)) {
             throw fault
         }
         var result = original
-        result.remove(Set(original.names).subtracting(names))
+        result.remove(original.names.filter { !names.contains(ExactText($0)) })
         return result
     }
 

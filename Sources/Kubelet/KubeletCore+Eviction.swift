@@ -272,9 +272,10 @@ extension PodLifecycle {
 
     func logFolder(of container: String) -> String { "\(paths.logDirectory)/\(container)" }
 
-    /// Of the volumes that take room on the disk, which those in memory do not.
+    /// Of the volumes that take room on the disk, which those in memory do not. Containers can also
+    /// write to `/etc/hosts` and their termination logs.
     var volumeFolders: [String] {
-        pod.volumes.compactMap { volume in
+        [paths.hostsFile, paths.terminationLogs] + pod.volumes.compactMap { volume in
             guard let source = volume["emptyDir"], source["medium"]?.string != "Memory"
             else { return nil }
             return volume["name"]?.string.map(paths.emptyDirectory)

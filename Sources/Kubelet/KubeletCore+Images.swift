@@ -161,7 +161,7 @@ extension ImageState {
 
     /// The sandboxes' own image, which no container names, and what no registry could bring back.
     var isKept: Bool {
-        isPinned || isImported || (tags + repoDigests).contains { $0.contains("/pause") }
+        isPinned || isImported || (tags + repoDigests).contains { $0.containsBytes("/pause") }
     }
 
     /// A pull leaves a digest in the repository of its tag; the import of an archive does not.

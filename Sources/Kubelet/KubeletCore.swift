@@ -397,7 +397,7 @@ package struct KubeletCore: Sendable {
             let isPressed = node.pressures.contains(pressure)
             guard told?.contains(pressure) != isPressed else { continue }
             let reason = pressure.words(isPressed: isPressed).reason
-            recordState("Node" + reason.dropFirst("Kubelet".count), now)
+            recordState("Node" + reason.dropFirstBytes("Kubelet".utf8.count), now)
         }
     }
 

@@ -110,9 +110,10 @@ struct StaticPods: Sendable {
     private static func withPullPolicy(_ container: JSON) -> JSON {
         guard container["imagePullPolicy"] == nil else { return container }
         let image = Container(container).image
-        let last = image.split(separator: "/").last ?? ""
-        let name = last.prefix { $0 != "@" }
-        let isPinned = name.contains(":") ? !name.hasSuffix(":latest") : name.count < last.count
+        let last = image.splitBytes(separator: "/").last ?? ""
+        let name = last.prefix(beforeByte: "@")
+        let isPinned =
+            name.containsBytes(":") ? !name.hasByteSuffix(":latest") : name.count < last.count
         var result = container
         result["imagePullPolicy"] = isPinned ? "IfNotPresent" : "Always"
         return result

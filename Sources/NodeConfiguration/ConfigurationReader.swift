@@ -67,9 +67,9 @@ final class ConfigurationReader {
     /// An absolute path, without a trailing slash.
     func path(_ name: String, or fallback: String) throws(ConfigurationError) -> String {
         let text: String = try string(name, or: fallback)
-        let parts: [Substring] = text.split(separator: "/")
+        let parts: [Substring] = text.splitBytes(separator: "/")
         try check(
-            name, text.hasPrefix("/") && !parts.isEmpty && !parts.contains(".."),
+            name, text.hasBytePrefix("/") && !parts.isEmpty && !parts.contains(".."),
             "must be an absolute path below /, without \"..\"")
         return parts.map { "/\($0)" }.joined()
     }

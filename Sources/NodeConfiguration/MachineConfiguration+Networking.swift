@@ -55,11 +55,12 @@ extension MachineConfiguration {
     private mutating func readStubDomain(
         _ key: String, _ stubs: ConfigurationReader
     ) throws(ConfigurationError) {
-        let domain: String = (key.hasSuffix(".") ? String(key.dropLast()) : key).lowercased()
+        let domain: String = (key.hasByteSuffix(".") ? String(key.dropLastBytes()) : key)
+            .lowercased()
         let servers: [String] = try stubs.strings(key)
         try stubs.check(key, DNSName.isSubdomain(domain), "must have a DNS name as its key")
         try stubs.check(
-            key, !".\(domain)".hasSuffix(".\(dns.clusterDomain)"),
+            key, !".\(domain)".hasByteSuffix(".\(dns.clusterDomain)"),
             "must be outside of dns.clusterDomain")
         try stubs.check(
             key, !servers.isEmpty && servers.allSatisfy { IPv4Address($0) != nil },

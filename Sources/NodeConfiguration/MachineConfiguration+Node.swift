@@ -50,8 +50,8 @@ extension MachineConfiguration {
     private mutating func readTaint(
         _ text: String, _ section: ConfigurationReader
     ) throws(ConfigurationError) {
-        let head: String = String(text.prefix { $0 != ":" })
-        let effect: String = String(text.dropFirst(head.count + 1))
+        let head: String = String(text.prefix(beforeByte: ":"))
+        let effect: String = String(text.dropFirstBytes(head.utf8.count + 1))
         try section.check(
             "taints", ["NoSchedule", "PreferNoSchedule", "NoExecute"].contains(effect),
             "has \"\(text)\", which must end in :NoSchedule, :PreferNoSchedule or :NoExecute")
@@ -66,8 +66,8 @@ extension MachineConfiguration {
     private static func pair(
         _ text: String, in field: String, _ section: ConfigurationReader
     ) throws(ConfigurationError) -> (String, String) {
-        let key: String = String(text.prefix { $0 != "=" })
-        let value: String = String(text.dropFirst(key.count + 1))
+        let key: String = String(text.prefix(beforeByte: "="))
+        let value: String = String(text.dropFirstBytes(key.utf8.count + 1))
         let faults: [String] =
             StringFormat.qualifiedName.faults(of: key) + StringFormat.labelValue.faults(of: value)
         try section.check(field, faults.isEmpty, "has \"\(text)\": \(faults.first ?? "")")

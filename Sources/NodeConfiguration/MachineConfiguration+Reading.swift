@@ -1,5 +1,5 @@
 import Base
-import Kubelet
+import Objects
 import OutboundHTTP
 import Raft
 
@@ -101,6 +101,7 @@ extension MachineConfiguration {
             control.nodeMonitorGraceSeconds = try section.integer(
                 "nodeMonitorGraceSeconds", or: control.nodeMonitorGraceSeconds, in: 0...3_600)
             control.isRespreadEnabled = try section.bool("respread")
+            control.deniesExternalIPs = try section.bool("denyServiceExternalIPs")
         }
         try readFencing(reader)
         try readAudit(reader)

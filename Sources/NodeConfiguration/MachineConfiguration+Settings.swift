@@ -10,6 +10,7 @@ extension MachineConfiguration {
         fields[.allNodeAddresses] = loadBalancer.usesAllNodeAddresses?.description
         fields[.traefik] = addOns.isTraefikEnabled?.description
         fields[.respread] = control.isRespreadEnabled?.description
+        fields[.denyExternalIPs] = control.deniesExternalIPs?.description
         return fields.filter { !$0.value.isEmpty }
     }
 
@@ -20,7 +21,7 @@ extension MachineConfiguration {
             let arguments: [String] = try section.strings("arguments")
             try section.check(
                 "arguments",
-                arguments.allSatisfy { $0.hasPrefix("--") && !$0.contains(where: \.isNewline) },
+                arguments.allSatisfy { $0.hasBytePrefix("--") && !$0.contains(where: \.isNewline) },
                 "must list single lines of the form --NAME or --NAME=VALUE")
             fields[.traefikArguments] = arguments.joined(separator: "\n")
             fields[.traefikClientIP] = try section.bool("preserveClientIP")?.description
@@ -37,11 +38,11 @@ extension MachineConfiguration {
         try ports.keys.map { name throws(ConfigurationError) in
             let text: String = try ports.string(name, or: "").uppercased()
             let port: TransportPort =
-                TransportPort(text.contains("/") ? "\(text)" : "\(text)/TCP")
+                TransportPort(text.containsBytes("/") ? "\(text)" : "\(text)/TCP")
                 ?? TransportPort(0, "")
             try ports.check(
                 name,
-                DNSName.isSubdomain(name) && !name.contains(".") && name.count <= 15
+                DNSName.isSubdomain(name) && !name.containsBytes(".") && name.count <= 15
                     && name != "ping",
                 "needs another name, of at most 15 lower-case letters, digits and dashes")
             try ports.check(

@@ -221,5 +221,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var nodeMonitorGraceSeconds: Int = 50
         /// Applies to the whole cluster; nil leaves it to other nodes.
         package var isRespreadEnabled: Bool?
+        /// Likewise.
+        package var deniesExternalIPs: Bool?
     }
 }

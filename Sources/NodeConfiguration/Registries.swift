@@ -1,3 +1,4 @@
+import Base
 import Foundation
 
 /// A node's registry mirrors and credentials, in the format of k3s' `registries.yaml`.
@@ -123,9 +124,9 @@ package struct Registries: Sendable, Equatable {
             guard !encoded.isEmpty, !access.hasCredentials else { return }
             let pair: String = String(
                 decoding: Data(base64Encoded: encoded) ?? Data(), as: UTF8.self)
-            try auth.check("auth", pair.contains(":"), "must be USERNAME:PASSWORD in base64")
-            access.username = String(pair.prefix { $0 != ":" })
-            access.password = String(pair.dropFirst(access.username.count + 1))
+            try auth.check("auth", pair.containsBytes(":"), "must be USERNAME:PASSWORD in base64")
+            access.username = String(pair.prefix(beforeByte: ":"))
+            access.password = String(pair.dropFirstBytes(access.username.utf8.count + 1))
         }
         try config.section("tls") { tls throws(ConfigurationError) in
             access.tls = TLS(

@@ -1,3 +1,5 @@
+import Base
+
 /// A mirror of an image registry.
 package struct RegistryEndpoint: Sendable, Equatable {
     /// `HOST` or `HOST:PORT`.
@@ -13,10 +15,10 @@ package struct RegistryEndpoint: Sendable, Equatable {
         else { return [] }
         let host: String = server(of: String(parts.2))
         let scheme: Substring = parts.1 ?? (isPlain(host) ? "http" : "https")
-        let path: [Substring] = parts.3.split(separator: "/")
+        let path: [Substring] = parts.3.splitBytes(separator: "/")
         let roots: [[Substring]] = path.contains("v2") ? [path] : [path + ["v2"], path]
         return roots.filter { !$0.isEmpty }.map { root in
-            let rest: [Substring] = root + repositoryPrefix.split(separator: "/")
+            let rest: [Substring] = root + repositoryPrefix.splitBytes(separator: "/")
             return RegistryEndpoint(
                 host: host, url: "\(scheme)://\(host)/\(rest.joined(separator: "/"))")
         }
@@ -29,7 +31,8 @@ package struct RegistryEndpoint: Sendable, Equatable {
 
     /// Whether it is taken to speak HTTP, where no scheme is given.
     static func isPlain(_ host: String) -> Bool {
-        host.wholeMatch(of: /(?:localhost|127\.[0-9.]+):[0-9]+/) != nil && !host.hasSuffix(":443")
+        host.wholeMatch(of: /(?:localhost|127\.[0-9.]+):[0-9]+/) != nil
+            && !host.hasByteSuffix(":443")
     }
 
     /// It becomes the name of a directory.

@@ -42,7 +42,7 @@ extension KubeletMetrics {
     private func sample(
         _ reading: Reading, _ value: String, more: MetricsText.Labels = []
     ) -> Sample {
-        let id = reading.status["containerID"]?.string?.split(separator: "/").last ?? ""
+        let id = reading.status["containerID"]?.string?.splitBytes(separator: "/").last ?? ""
         return (
             [("container", reading.name)] + more + [
                 ("id", "\(cgroups[reading.pod.uid] ?? "")/\(id)"),

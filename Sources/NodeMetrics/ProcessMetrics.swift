@@ -1,4 +1,6 @@
+import Base
 import Glibc
+import HostFacts
 import HostSystem
 import Kubelet
 
@@ -41,8 +43,8 @@ package struct ProcessMetrics {
     /// `proc_pid_stat(5)`, the state, which is none.
     private static var fields: [Double] {
         guard let text = try? SystemFile.text(of: "/proc/self/stat"),
-            let end = text.lastIndex(of: ")")
+            let end = text.lastByteIndex(of: ")")
         else { return [] }
-        return text[text.index(after: end)...].split(separator: " ").map { Double($0) ?? 0 }
+        return text[text.index(after: end)...].splitBytes(separator: " ").map { Double($0) ?? 0 }
     }
 }

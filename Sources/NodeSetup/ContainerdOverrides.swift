@@ -1,3 +1,4 @@
+import Base
 import Foundation
 package import HostSystem
 import TOMLKit
@@ -35,7 +36,7 @@ package struct ContainerdOverrides {
         let plugins: TOMLTable = table["plugins"]?.table ?? TOMLTable()
         let name: String = "io.containerd.grpc.v1.cri"
         guard table["version"]?.int == 2,
-            !plugins.keys.contains(where: { $0.hasPrefix("io.containerd.cri.") })
+            !plugins.keys.contains(where: { $0.hasBytePrefix("io.containerd.cri.") })
         else { return "begin with version = 2, and use [plugins.\"\(name)\"]" }
         if let key = ["root", "state", "grpc", "imports"].first(where: table.keys.contains) {
             return "\(key) cannot be changed; remove it"

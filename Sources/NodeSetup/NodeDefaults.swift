@@ -1,3 +1,4 @@
+import Base
 import Foundation
 package import HostSystem
 import JSON
@@ -25,7 +26,9 @@ package struct NodeDefaults: Sendable {
     private var optionalSections: String {
         // As in k3s, a flag may list several values.
         func field(_ name: String, _ values: [String]) -> String {
-            let list: [JSON] = values.flatMap { $0.split(separator: ",") }.map { .string("\($0)") }
+            let list: [JSON] = values.flatMap { $0.splitBytes(separator: ",") }.map {
+                .string("\($0)")
+            }
             return list.isEmpty ? "" : "    \(name): \(JSON.array(list).text)\n"
         }
         let external: String? = externalAddress.map {

@@ -19,7 +19,7 @@ enum NodeReadiness {
         } catch {
             if error.code == .unreachable { return "the daemon does not respond yet" }
             let reason: String = error.underlying ?? error.description
-            return reason.hasSuffix("not found") ? "it has not registered yet" : reason
+            return reason.hasByteSuffix("not found") ? "it has not registered yet" : reason
         }
     }
 }

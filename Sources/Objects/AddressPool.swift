@@ -29,11 +29,11 @@ package struct AddressPool: Sendable, Equatable {
 
     private static func range(_ entry: String) -> ClosedRange<UInt32>? {
         let text: String = entry.filter { $0 != " " }
-        if text.contains("/") {
+        if text.containsBytes("/") {
             guard let network = IPv4Network(text) else { return nil }
             return network.base.number...(network.base.number + UInt32(network.size - 1))
         }
-        let ends: [IPv4Address?] = text.split(separator: "-", omittingEmptySubsequences: false)
+        let ends: [IPv4Address?] = text.splitBytes(separator: "-", omittingEmptySubsequences: false)
             .map { IPv4Address(String($0)) }
         guard ends.count <= 2, case let first?? = ends.first, case let last?? = ends.last,
             first <= last

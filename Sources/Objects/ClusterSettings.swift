@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// A view of the ConfigMap that holds the configuration fields which apply to the whole cluster.
@@ -25,6 +26,7 @@ package struct ClusterSettings: KubernetesObject {
         case traefikPorts = "traefik.ports"
         case traefikClientIP = "traefik.preserveClientIP"
         case respread = "control.respread"
+        case denyExternalIPs = "control.denyServiceExternalIPs"
         /// The fields that are true unless they are set, separated by commas.
         case enabledByDefault
     }
@@ -50,6 +52,6 @@ package struct ClusterSettings: KubernetesObject {
     }
 
     package func list(_ field: Field) -> [String] {
-        (self[field] ?? "").split(separator: ",").map(String.init)
+        (self[field] ?? "").splitBytes(separator: ",").map(String.init)
     }
 }

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// The names that a CustomResourceDefinition gives to the resource that it defines
@@ -9,6 +10,13 @@ package struct CustomResource: Sendable, Equatable {
 
     /// The version of ``stored``. No version of an API can be called so.
     fileprivate static let storedVersion = "*"
+
+    /// The daemon keeps its own records in the Store under this group, so no new CRD may use it.
+    package static let reservedGroup = "podmesh.io"
+    /// A CRD of an earlier version with such a name neither serves nor deletes those records.
+    private static let reservedPlurals = [
+        "authorities", "clusterips", "keyrings", "machines", "nodeports", "remotediscoveries",
+    ]
 
     package let group: String
     package let plural: String
@@ -25,7 +33,8 @@ package struct CustomResource: Sendable, Equatable {
         }
         guard isEstablished, let spec = definition["spec"], let group = spec["group"]?.string,
             let names = definition["status"]?["acceptedNames"],
-            let plural = names["plural"]?.string, let kind = names["kind"]?.string
+            let plural = names["plural"]?.string, let kind = names["kind"]?.string,
+            group != Self.reservedGroup || !Self.reservedPlurals.contains(plural)
         else { return nil }
         self.group = group
         self.plural = plural
@@ -47,7 +56,7 @@ package struct CustomResource: Sendable, Equatable {
 
     /// The plural and the group that the name of a definition is made of.
     package static func names(ofDefinition name: String) -> (plural: String, group: String) {
-        let parts = name.split(separator: ".", maxSplits: 1).map(String.init)
+        let parts = name.splitBytes(separator: ".", maxSplits: 1).map(String.init)
         return (parts.first ?? "", parts.count > 1 ? parts[1] : "")
     }
 }
@@ -58,7 +67,7 @@ extension CustomResource {
 
     /// Whether a group belongs to the community of Kubernetes, which must agree to resources in it.
     package static func isProtected(group: String) -> Bool {
-        ["k8s.io", "kubernetes.io"].contains { group == $0 || group.hasSuffix("." + $0) }
+        ["k8s.io", "kubernetes.io"].contains { group == $0 || group.hasByteSuffix("." + $0) }
     }
 
     /// Where the objects of a resource hold what their Scale tells.
@@ -77,7 +86,7 @@ extension CustomResource {
 
         private init(_ subresource: JSON) {
             func path(_ name: String) -> [String] {
-                (subresource[name]?.string ?? "").split(separator: ".").map(String.init)
+                (subresource[name]?.string ?? "").splitBytes(separator: ".").map(String.init)
             }
             specReplicas = path("specReplicasPath")
             statusReplicas = path("statusReplicasPath")

@@ -16,15 +16,15 @@ package enum GoDuration {
     package static func parse(_ text: String) throws(Fault) -> Span {
         let invalid = Fault(message: "invalid duration \(quotedText(text))")
         var rest = text[...]
-        let isNegative = rest.hasPrefix("-")
-        if isNegative || rest.hasPrefix("+") { rest.removeFirst() }
+        let isNegative = rest.hasBytePrefix("-")
+        if isNegative || rest.hasBytePrefix("+") { rest = rest.dropFirstBytes() }
         if rest == "0" { return .zero }
         guard !rest.isEmpty else { throw invalid }
         var total = Span.zero
         while !rest.isEmpty {
             let whole = takeDigits(from: &rest)
             var fraction: Substring = ""
-            if rest.hasPrefix(".") {
+            if rest.hasBytePrefix(".") {
                 rest.removeFirst()
                 fraction = takeDigits(from: &rest)
             }
@@ -81,7 +81,7 @@ package enum GoDuration {
     /// With as many decimals as it takes; the divisor is a power of ten.
     private static func quotient(_ number: UInt64, _ divisor: UInt64) -> String {
         var fraction = String(number % divisor + divisor).dropFirst()
-        while fraction.hasSuffix("0") { fraction.removeLast() }
+        while fraction.hasByteSuffix("0") { fraction.removeLast() }
         return "\(number / divisor)" + (fraction.isEmpty ? "" : ".\(fraction)")
     }
 }

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// A view of `v1.HostPathVolumeSource` or `v1.LocalVolumeSource`.
@@ -29,9 +30,9 @@ package struct HostPathVolume: Sendable {
 
     /// Whether another node may lack what is there. Data that the Pod only reads counts, too.
     package func holdsState(isReadOnly: Bool) -> Bool {
-        let parts: [Substring] = path.split(separator: "/")
+        let parts: [Substring] = path.splitBytes(separator: "/")
         func isBelow(_ roots: [String]) -> Bool {
-            roots.contains { parts.starts(with: $0.split(separator: "/")) }
+            roots.contains { parts.starts(with: $0.splitBytes(separator: "/")) }
         }
         guard json["type"]?.string != "Socket" else { return false }
         return isBelow(Self.mediaPaths)

@@ -1,3 +1,5 @@
+import Base
+
 /// Whether the text of `image` can name an image (`distribution/reference`).
 package enum ImageReference {
     /// What is wrong with it, in the words of Docker's parser; nil when it can be asked for.
@@ -9,32 +11,32 @@ package enum ImageReference {
                 + "cannot specify 64-byte hexadecimal strings"
         }
         var rest = image[...]
-        if let at = rest.firstIndex(of: "@") {
+        if let at = rest.firstByteIndex(of: "@") {
             guard isDigest(rest[rest.index(after: at)...]) else { return invalid }
             rest = rest[..<at]
         }
         let (domain, remainder) = split(rest)
         var path = remainder
         var tag: Substring?
-        if let colon = path.lastIndex(of: ":") {
+        if let colon = path.lastByteIndex(of: ":") {
             tag = path[path.index(after: colon)...]
             path = path[..<colon]
         }
-        let full = domain == nil && !path.contains("/") ? "library/\(path)" : String(path)
+        let full = domain == nil && !path.containsBytes("/") ? "library/\(path)" : String(path)
         if full.lowercased() != full {
             return "\(invalid): repository name (\(full)) must be lowercase"
         }
         if let tag, !isTag(tag) { return invalid }
         if let domain, !isDomain(domain) { return invalid }
-        let parts = path.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = path.splitBytes(separator: "/", omittingEmptySubsequences: false)
         return parts.allSatisfy(isPathComponent) ? nil : invalid
     }
 
     /// The name by which runtimes list what is pulled as `image`, with its server and its tag.
     package static func full(_ image: String) -> String {
         let (domain, path) = split(image[...])
-        let name = domain == nil && !path.contains("/") ? "library/\(path)" : String(path)
-        let isTagged = path.contains(":") || path.contains("@")
+        let name = domain == nil && !path.containsBytes("/") ? "library/\(path)" : String(path)
+        let isTagged = path.containsBytes(":") || path.containsBytes("@")
         return "\(domain ?? "docker.io")/\(name)\(isTagged ? "" : ":latest")"
     }
 
@@ -45,26 +47,26 @@ package enum ImageReference {
         if let domain, domain != "docker.io", domain != "index.docker.io" {
             return "\(domain)/\(path)"
         }
-        return "docker.io/\(path.contains("/") ? "" : "library/")\(path)"
+        return "docker.io/\(path.containsBytes("/") ? "" : "library/")\(path)"
     }
 
     package static func digest(_ image: String) -> String? {
-        image.firstIndex(of: "@").map { String(image[$0...].dropFirst()) }
+        image.firstByteIndex(of: "@").map { String(image[$0...].dropFirstBytes()) }
     }
 
     /// The name in a Node's `status.images`: a digest takes the place of the tag.
     package static func listed(_ image: String) -> String {
-        let tag: Substring = split(image[...]).path.drop { $0 != ":" }
+        let tag: Substring = split(image[...]).path.suffix(fromByte: ":")
         let version: String? = digest(image).map { "@" + $0 }
         return repository(image) + (version ?? (tag.isEmpty ? ":latest" : String(tag)))
     }
 
     /// The host before the first slash, where that part looks like one.
     private static func split(_ text: Substring) -> (domain: Substring?, path: Substring) {
-        guard let slash = text.firstIndex(of: "/") else { return (nil, text) }
+        guard let slash = text.firstByteIndex(of: "/") else { return (nil, text) }
         let first = text[..<slash]
         guard
-            first.contains(".") || first.contains(":") || first == "localhost"
+            first.containsBytes(".") || first.containsBytes(":") || first == "localhost"
                 || first.lowercased() != first
         else { return (nil, text) }
         return (first, text[text.index(after: slash)...])
@@ -82,7 +84,7 @@ package enum ImageReference {
     }
 
     private static func isDigest(_ text: Substring) -> Bool {
-        guard let colon = text.firstIndex(of: ":") else { return false }
+        guard let colon = text.firstByteIndex(of: ":") else { return false }
         let hexadecimal = text[text.index(after: colon)...]
         return colon > text.startIndex && hexadecimal.utf8.count >= 32
             && hexadecimal.utf8.allSatisfy(isLowerHexadecimal)

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// A view of `metav1.LabelSelector`: all of `matchLabels` and all of `matchExpressions` hold.
@@ -44,11 +45,11 @@ package struct LabelSelector: Sendable, Equatable {
         for part in parts {
             let words = part.split { " =!(),".contains($0) }.map(String.init)
             guard let key = words.first else { continue }
-            if part.contains("="), !part.contains("!") {
+            if part.containsBytes("="), !part.containsBytes("!") {
                 labels[key] = .string(words.count > 1 ? words[1] : "")
             } else {
                 expressions.append(
-                    Self.expression(key, words.dropFirst(), isNegated: part.contains("!")))
+                    Self.expression(key, words.dropFirst(), isNegated: part.containsBytes("!")))
             }
         }
         json = ["matchLabels": labels, "matchExpressions": .array(expressions)]

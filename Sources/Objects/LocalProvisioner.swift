@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// The built-in provisioner of volumes: folders on the disk of the machine that a Pod was placed
@@ -19,8 +20,8 @@ package enum LocalProvisioner {
 
     /// Whether the PersistentVolume is this provisioner's, and its path where it belongs.
     package static func isOwn(_ volume: JSON, in directories: [String]) -> Bool {
-        guard let name = volume["metadata"]?["name"]?.string, name.hasPrefix(volumePrefix),
-            !name.contains("/")
+        guard let name = volume["metadata"]?["name"]?.string, name.hasBytePrefix(volumePrefix),
+            !name.containsBytes("/")
         else { return false }
         return volume["metadata"]?["annotations"]?[provisionedBy]?.string == Self.name
             && directories.contains { volume["spec"]?["local"]?["path"]?.string == "\($0)/\(name)" }

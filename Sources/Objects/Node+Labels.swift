@@ -1,3 +1,5 @@
+import Base
+
 extension Node {
     /// Every node serves the API, so each gets it when it joins.
     package static let controlPlaneLabel: String = "node-role.kubernetes.io/control-plane"
@@ -13,10 +15,10 @@ extension Node {
 
     /// Labels with other prefixes are free, but those that steer Pods to trusted machines are not.
     package static func mayLabelItself(_ label: String) -> Bool {
-        guard let slash = label.firstIndex(of: "/") else { return true }
+        guard let slash = label.firstByteIndex(of: "/") else { return true }
         let prefix: Substring = label[..<slash]
         func isBelow(_ domain: String) -> Bool {
-            prefix == domain || prefix.hasSuffix("." + domain)
+            prefix == domain || prefix.hasByteSuffix("." + domain)
         }
         if isBelow("node-restriction.kubernetes.io") { return false }
         guard isBelow("kubernetes.io") || isBelow("k8s.io") else { return true }

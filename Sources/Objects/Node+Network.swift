@@ -12,7 +12,7 @@ package struct TransportPort: Hashable, Sendable, CustomStringConvertible {
     }
 
     package init?(_ text: Substring) {
-        let parts: [Substring] = text.split(separator: "/")
+        let parts: [Substring] = text.splitBytes(separator: "/")
         guard parts.count == 2, let number = UInt16(parts[0]) else { return nil }
         self.init(number, String(parts[1]))
     }
@@ -28,7 +28,7 @@ package struct WireGuardEndpoint: Hashable, Sendable, CustomStringConvertible {
 
     /// Accepts nothing but a key and a port, since both go into WireGuard's configuration.
     package init?(_ text: String) {
-        let parts: [Substring] = text.split(separator: ":")
+        let parts: [Substring] = text.splitBytes(separator: ":")
         guard parts.count == 2, let port = UInt16(parts[1]), port > 0,
             let bytes = Base64.decode(String(parts[0])), bytes.count == 32
         else { return nil }
@@ -47,7 +47,7 @@ extension Node {
     /// them, which version 0.13 never does.
     package var listeningPorts: Set<TransportPort>? {
         annotation(Self.listeningPortsAnnotation).map {
-            Set($0.split(separator: ",").compactMap(TransportPort.init))
+            Set($0.splitBytes(separator: ",").compactMap(TransportPort.init))
         }
     }
 

@@ -38,11 +38,11 @@ package enum QuotaUsage {
             return all.filter { $0.isNamespaced && $0.description == plural }
         }
         if let own = counted.first(where: { $0.plural == name }) { return [own] }
-        if name.hasPrefix("services.") { return [.services] }
+        if name.hasBytePrefix("services.") { return [.services] }
         if name == "requests.storage" || name.contains(storageSuffix) {
             return [.persistentVolumeClaims]
         }
-        return name.contains("/") && !name.hasPrefix("requests.") ? [] : [.pods]
+        return name.containsBytes("/") && !name.hasBytePrefix("requests.") ? [] : [.pods]
     }
 
     /// A Pod that has ended takes nothing any more, but it is still there.
@@ -52,7 +52,7 @@ package enum QuotaUsage {
         let requests = pod.totalRequests
         for name in requests.names {
             let isStandard = ["cpu", "memory", "ephemeral-storage"].contains(name)
-            if isStandard || name.hasPrefix("hugepages-") { usage[name] = requests[name] }
+            if isStandard || name.hasBytePrefix("hugepages-") { usage[name] = requests[name] }
             usage["requests.\(name)"] = requests[name]
         }
         let limits = pod.totalLimits
@@ -90,7 +90,7 @@ package enum QuotaUsage {
 
 extension String {
     fileprivate func dropping(prefix: String) -> String? {
-        hasPrefix(prefix) ? String(dropFirst(prefix.count)) : nil
+        hasBytePrefix(prefix) ? String(dropFirst(prefix.count)) : nil
     }
 }
 

@@ -28,15 +28,15 @@ package struct VolumeAttachment: KubernetesObject {
 
     /// The same of a volume as a Node lists it; nil for one that is no CSI volume.
     package static func name(ofVolume volume: String, node: String) -> String? {
-        guard volume.hasPrefix(Node.volumePrefix) else { return nil }
-        let parts: [Substring] = volume.dropFirst(Node.volumePrefix.count)
-            .split(separator: "^", maxSplits: 1)
+        guard volume.hasBytePrefix(Node.volumePrefix) else { return nil }
+        let parts: [Substring] = volume.dropFirstBytes(Node.volumePrefix.utf8.count)
+            .splitBytes(separator: "^", maxSplits: 1)
         guard parts.count == 2 else { return nil }
         return name(driver: String(parts[0]), handle: String(parts[1]), node: node)
     }
 
     /// Whether its name has that form. Others are their creators' to delete.
-    package var hasDerivedName: Bool { name.hasPrefix("csi-") && name.utf8.count == 68 }
+    package var hasDerivedName: Bool { name.hasBytePrefix("csi-") && name.utf8.count == 68 }
 
     package var driver: String { json["spec"]?["attacher"]?.string ?? "" }
     package var nodeName: String { json["spec"]?["nodeName"]?.string ?? "" }

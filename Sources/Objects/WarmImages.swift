@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// An image that a node keeps pulled because it would take over a workload.
@@ -51,9 +52,9 @@ package struct WarmImageList: KubernetesObject {
     /// Nil for the key of any other object.
     package static func node(of key: ObjectKey) -> String? {
         guard key.resource == .configMaps, key.namespace == "kube-system",
-            key.name.hasPrefix(prefix)
+            key.name.hasBytePrefix(prefix)
         else { return nil }
-        return String(key.name.dropFirst(prefix.count))
+        return String(key.name.dropFirstBytes(prefix.utf8.count))
     }
 
     /// By the UID of the workload that needs them.

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-package import Kubelet
+package import Objects
 
 extension HTTPAction {
     /// A request for what a URL names; nil when it names nothing that HTTP could bring.
@@ -26,7 +26,7 @@ extension HTTPAction {
     package var authority: String { Self.authority(host, port) }
 
     package static func authority(_ host: String, _ port: UInt16) -> String {
-        host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
+        host.containsBytes(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
 
     package var url: String { "\(scheme)://\(authority)\(target)" }

@@ -80,9 +80,9 @@ package struct CertificateSubject: Sendable, Equatable {
 
     /// The machine that the certificate names, if it is a machine's.
     package var machine: MachineName? {
-        guard organizations.contains("system:nodes"), commonName.hasPrefix("system:node:")
+        guard organizations.contains("system:nodes"), commonName.hasBytePrefix("system:node:")
         else { return nil }
-        return MachineName(String(commonName.dropFirst("system:node:".count)))
+        return MachineName(String(commonName.dropFirstBytes("system:node:".utf8.count)))
     }
 }
 

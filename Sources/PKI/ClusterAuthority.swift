@@ -195,8 +195,8 @@ package struct ClusterAuthority: Sendable {
     /// The id of the authority with that name.
     static func id(of name: DistinguishedName) -> String {
         let commonName = CertificateSubject.attributes(of: name).commonName
-        guard commonName.hasPrefix(namePrefix) else { return "" }
-        return String(commonName.dropFirst(namePrefix.count))
+        guard commonName.hasBytePrefix(namePrefix) else { return "" }
+        return String(commonName.dropFirstBytes(namePrefix.utf8.count))
     }
 
     private static func reporting<Value>(

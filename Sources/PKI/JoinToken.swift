@@ -32,8 +32,9 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
     }
 
     package init(parsing text: String) throws(ShellError) {
-        let halves = text.split(separator: "@", omittingEmptySubsequences: false)
-        let parts = (halves.first ?? "").split(separator: ".", omittingEmptySubsequences: false)
+        let halves = text.splitBytes(separator: "@", omittingEmptySubsequences: false)
+        let parts = (halves.first ?? "").splitBytes(
+            separator: ".", omittingEmptySubsequences: false)
         guard (2...3).contains(halves.count), parts.count == 2, parts[0].count == 6,
             parts[1].count == 16, halves[1].count == 64
         else {

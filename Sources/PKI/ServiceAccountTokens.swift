@@ -35,7 +35,7 @@ package struct ServiceAccountTokens: Sendable {
 
     /// The claims of a token that this cluster signed, as JSON text; nil for any other.
     package func verify(_ token: String) -> [UInt8]? {
-        let parts = token.split(separator: ".", omittingEmptySubsequences: false)
+        let parts = token.splitBytes(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 3, token.utf8.count <= 16_384,
             let signature = Self.decode(parts[2]),
             let proof = try? P256.Signing.ECDSASignature(rawRepresentation: signature),

@@ -1,3 +1,4 @@
+import Base
 import JSON
 package import Objects
 
@@ -76,7 +77,7 @@ package enum AttachmentPlanner {
     }
 
     private static func clients(of attachment: VolumeAttachment) -> [String] {
-        (attachment.metadata.annotations[clientsAnnotation] ?? "").split(separator: ",")
+        (attachment.metadata.annotations[clientsAnnotation] ?? "").splitBytes(separator: ",")
             .map(String.init)
     }
 

@@ -70,7 +70,7 @@ package struct StorageCluster: Sendable, Equatable {
             let adminKey = word("adminKey"), let founder = word("founder")
         else { return nil }
         self.init(fsid: fsid, monitorKey: monitorKey, adminKey: adminKey, founder: founder)
-        for (key, bytes) in data where key.hasPrefix("member.") {
+        for (key, bytes) in data where key.hasBytePrefix("member.") {
             guard let member = (try? JSON(parsing: bytes)).flatMap({ StorageMember($0) }) else {
                 continue
             }

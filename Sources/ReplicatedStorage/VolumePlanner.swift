@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -44,7 +45,7 @@ package struct VolumePlanner {
     }
 
     private static func unsupported(_ claim: VolumeClaim, _ storage: StorageClass) -> String? {
-        if let mode = claim.accessModes.first(where: { !$0.hasPrefix("ReadWriteOnce") }) {
+        if let mode = claim.accessModes.first(where: { !$0.hasBytePrefix("ReadWriteOnce") }) {
             return "replicated volumes do not support \(mode); use ReadWriteOnce, or NFS"
         }
         let fields: [String] = ["dataSource", "dataSourceRef", "selector"]

@@ -1,3 +1,5 @@
+import Base
+
 /// One seed to run, in words that a process can tell another: `42 storm 3`.
 package struct SimulationTask: Sendable, Hashable {
     package var seed: UInt64
@@ -11,7 +13,7 @@ package struct SimulationTask: Sendable, Hashable {
     }
 
     package init?(line: String) {
-        let words = line.split(separator: " ")
+        let words = line.splitBytes(separator: " ")
         guard words.count == 3, let seed = UInt64(words[0]),
             let length = SimulationLength(rawValue: String(words[1])),
             let machines = Int(words[2]), (1...Self.machinesMax).contains(machines)

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// Reads a file of manifests as `kubectl apply -f` does.
@@ -18,7 +19,7 @@ package enum ManifestReader {
         for document in YAMLDocument.all(in: bytes) {
             let json: JSON = try json(of: document)
             // A list without items may have null for them.
-            let isList: Bool = json["kind"]?.string?.hasSuffix("List") == true
+            let isList: Bool = json["kind"]?.string?.hasByteSuffix("List") == true
             if json.isNull || isList && json["items"]?.isNull == true { continue }
             let objects: [JSON] = json["items"]?.array?.map { complete($0, json) } ?? [json]
             manifests += objects.map { Manifest(object: $0, line: document.line) }
@@ -28,12 +29,13 @@ package enum ManifestReader {
 
     /// The API leaves the type out of the items of a list such as a PodList.
     package static func withTypeOfList(_ item: JSON, _ list: JSON) -> JSON {
-        guard item["kind"] == nil, let kind = list["kind"]?.string, kind.hasSuffix("List") else {
+        guard item["kind"] == nil, let kind = list["kind"]?.string, kind.hasByteSuffix("List")
+        else {
             return item
         }
         var typed: JSON = item
         typed["apiVersion"] = item["apiVersion"] ?? list["apiVersion"]
-        typed["kind"] = .string(String(kind.dropLast("List".count)))
+        typed["kind"] = .string(String(kind.dropLastBytes("List".utf8.count)))
         return typed
     }
 

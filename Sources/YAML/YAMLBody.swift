@@ -188,7 +188,7 @@ private struct RepeatableText {
     }
 
     private func place(of name: String, at mark: Mark) -> String.Index? {
-        let lines = yaml.unicodeScalars.split(separator: "\n", omittingEmptySubsequences: false)
+        let lines = yaml.unicodeScalars.split(omittingEmptySubsequences: false) { $0 == "\n" }
         guard lines.indices.contains(mark.line - 1) else { return nil }
         var rest = lines[mark.line - 1].dropFirst(mark.column - 1)
         if rest.first == "\"" || rest.first == "'" { rest = rest.dropFirst() }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// What a plain scalar of YAML stands for, as Kubernetes reads it (`sigs.k8s.io/yaml`): the words
@@ -26,8 +27,9 @@ enum YAMLScalar {
 
     /// A whole number to base 10, or to the base that its first characters name.
     private static func integer(_ text: String) -> Int64? {
-        let sign = text.hasPrefix("-") ? "-" : ""
-        let digits = text.hasPrefix("-") || text.hasPrefix("+") ? text.dropFirst() : text[...]
+        let sign = text.hasBytePrefix("-") ? "-" : ""
+        let digits =
+            text.hasBytePrefix("-") || text.hasBytePrefix("+") ? text.dropFirstBytes() : text[...]
         // A second sign would be read by the standard library.
         guard digits.first?.isNumber == true else { return nil }
         let radix: Int
@@ -36,7 +38,8 @@ enum YAMLScalar {
         case "0x": (radix, start) = (16, 2)
         case "0b": (radix, start) = (2, 2)
         case "0o": (radix, start) = (8, 2)
-        case let prefix where prefix.count == 2 && prefix.hasPrefix("0"): (radix, start) = (8, 1)
+        case let prefix where prefix.count == 2 && prefix.hasBytePrefix("0"):
+            (radix, start) = (8, 1)
         default: (radix, start) = (10, 0)
         }
         let rest = digits.dropFirst(start)

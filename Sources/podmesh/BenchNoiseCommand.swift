@@ -42,7 +42,7 @@ struct BenchNoiseCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let parts = target.split(separator: ":", omittingEmptySubsequences: false)
+        let parts = target.splitBytes(separator: ":", omittingEmptySubsequences: false)
         guard let address = parts.first.flatMap({ IPv4Address(String($0)) }), parts.count <= 2,
             let port = parts.count == 2 ? UInt16(parts[1]) : 7_946,
             let recipient = UInt64(recipient, radix: 16), let sender = UInt64(sender, radix: 16)

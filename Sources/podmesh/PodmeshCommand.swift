@@ -11,6 +11,9 @@ struct PodmeshCommand: AsyncParsableCommand {
         discussion: """
             The first node:   podmesh up
             Every other node: podmesh up --join TOKEN
+
+            The package has the manual, docs/, in /usr/share/doc/podmesh, and the tarball in \
+            /usr/local/share/doc/podmesh.
             """,
         version: Version.text,
         subcommands: [

@@ -146,8 +146,8 @@ struct FailureArgument: ExpressibleByArgument {
     let after: Span
 
     init?(argument: String) {
-        let parts = argument.split(separator: "@")
-        guard parts.count == 2, parts[0].hasPrefix("node-"),
+        let parts = argument.splitBytes(separator: "@")
+        guard parts.count == 2, parts[0].hasBytePrefix("node-"),
             let node = Int(parts[0].dropFirst(5)), node > 0,
             let after = DurationArgument(argument: String(parts[1]))
         else { return nil }

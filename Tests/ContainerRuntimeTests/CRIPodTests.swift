@@ -2,6 +2,7 @@ import Base
 import ContainerRuntime
 import Kubelet
 import NIOConcurrencyHelpers
+import Objects
 import Testing
 
 /// Pods in a real containerd.

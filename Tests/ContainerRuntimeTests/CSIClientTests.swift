@@ -1,3 +1,4 @@
+import Base
 import ContainerRuntime
 import Foundation
 import Kubelet

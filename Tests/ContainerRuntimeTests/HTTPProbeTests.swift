@@ -4,6 +4,7 @@ import Kubelet
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import Objects
 import OutboundHTTP
 import Testing
 

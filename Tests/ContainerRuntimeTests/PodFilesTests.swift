@@ -1,6 +1,7 @@
 import Base
 import ContainerRuntime
 import Foundation
+import HostFacts
 import HostNetwork
 import HostSystem
 import Kubelet
@@ -57,7 +58,7 @@ import Testing
     }
 
     @Test func `a file set is replaced as a whole`() async throws {
-        func file(_ path: String, _ text: String) -> VolumeFile {
+        func file(_ path: RelativePath, _ text: String) -> VolumeFile {
             VolumeFile(path: path, content: Array(text.utf8), mode: 0o600)
         }
         try await prepare(
@@ -83,7 +84,9 @@ import Testing
     }
 
     @Test func `a file set that cannot be written leaves nothing`() async throws {
-        let files = ["a", "a/b"].map { VolumeFile(path: $0, content: [1], mode: 0o600) }
+        let files = (["a", "a/b"] as [RelativePath]).map {
+            VolumeFile(path: $0, content: [1], mode: 0o600)
+        }
         _ = await code(.fileSet(path: path("set"), files: files, group: nil))
         #expect(try FileManager.default.contentsOfDirectory(atPath: path("set")).isEmpty)
     }
@@ -111,11 +114,34 @@ import Testing
         #expect(attributes[.groupOwnerAccountID] as? Int == 2_000)
     }
 
-    @Test(arguments: ["../a", "/a", "a/../b", "", "a//b"])
-    func `a file set stays inside its folder`(_ name: String) async {
+    /// ``RelativePath`` cannot hold a path that leads out.
+    @Test(arguments: ["", "..data/a", "..\u{301}a"] as [RelativePath])
+    func `a file set keeps off the kubelet's own names`(_ name: RelativePath) async {
         let file = VolumeFile(path: name, content: [], mode: 0o600)
         let refused = await code(.fileSet(path: path("set"), files: [file], group: nil))
         #expect(refused == .invalidArgument)
+    }
+
+    @Test func `a file set has each name by its bytes`() async throws {
+        let names: [RelativePath] = ["\u{E9}", "e\u{301}", "a\u{600}/\u{301}b"]
+        let files = names.map { VolumeFile(path: $0, content: Array("\($0)".utf8), mode: 0o600) }
+        try await prepare(.fileSet(path: path("set"), files: files, group: nil))
+        for file in files {
+            #expect(try SystemFile.bytes(of: path("set/\(file.path)")) == file.content)
+        }
+    }
+
+    @Test(arguments: ["a/../b", "a\u{600}/../b", "b\0/c"])
+    func `no step takes a path with a backstep or a NUL`(_ name: String) async {
+        #expect(await code(.touch(path: path(name), mode: 0o600)) == .invalidArgument)
+        #expect(access(path("b"), F_OK) != 0)
+    }
+
+    @Test func `a volume with a name that is not UTF-8 is given to a group`() async throws {
+        try SystemCommand.run(
+            "sh", ["-c", "mkdir -m 700 \(path("v")) \(path("v/"))$(printf '\\377')"])
+        try await prepare(.group(path: path("v"), group: 3_000, onlyOnMismatch: false))
+        #expect(try SystemCommand.run("find", [path("v"), "!", "-gid", "3000"]).isEmpty)
     }
 
     @Test func `hostPath types are checked in Kubernetes' words`() async throws {
@@ -135,7 +161,7 @@ import Testing
         #expect(await code(.hostPath(path: path("absent"), type: "Socket")) == .invalidArgument)
     }
 
-    private func subPath(_ part: String) -> PreparationStep {
+    private func subPath(_ part: RelativePath) -> PreparationStep {
         .subPath(
             volume: path("v"), path: part, target: path("pod/part"), reason: "failed to prepare")
     }
@@ -152,13 +178,16 @@ import Testing
         #expect(!manager.fileExists(atPath: path("pod/part/file")))
         try await prepare(subPath("inside/file"))
         #expect(try mode("pod/part") == 0o644)
-        let links = [("absolute", "/tmp"), ("up", "../.."), ("round", "round")]
+        let links = [
+            ("absolute", "/tmp"), ("up", "../.."), ("round", "round"), ("l\u{600}", folder.path),
+            ("marked", "x/\u{600}/../../../pod"),
+        ]
         for (name, target) in links {
             try manager.createSymbolicLink(
                 atPath: path("v/\(name)"), withDestinationPath: target)
         }
-        let deep = String(repeating: "d/", count: 300)
-        for part in ["absolute/z", "up/z", "round", "../z", "x/y/file/z", deep] {
+        let deep = try RelativePath(validating: String(repeating: "d/", count: 300))
+        for part in ["absolute/z", "up/z", "round", "l\u{600}/pod", "marked", "x/y/file/z", deep] {
             #expect(
                 await client.perform(.prepare([subPath(part)]))
                     == .failure(RuntimeError(.misconfigured, "failed to prepare")), "\(part)")

@@ -4,6 +4,7 @@ import Foundation
 import Kubelet
 import NIOCore
 import NIOPosix
+import Objects
 import TestSupport
 import Testing
 

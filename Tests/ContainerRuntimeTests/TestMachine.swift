@@ -24,7 +24,8 @@ final class TestMachine: Sendable {
         let process = getpid()
         let address = "172.30.\(100 + process % 100).11"
         let folder = "/tmp/podmesh-test-\(process)"
-        let checkout = URL(filePath: #filePath).deletingLastPathComponent()
+        let checkout = ProcessInfo.processInfo.environment["PODMESH_ROOT"].map { URL(filePath: $0) }
+            ?? URL(filePath: #filePath).deletingLastPathComponent()
             .deletingLastPathComponent().deletingLastPathComponent()
         self.address = address
         self.folder = folder

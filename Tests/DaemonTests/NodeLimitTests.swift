@@ -16,7 +16,8 @@ import Testing
         for _ in 0..<10 { machine.wake(after: .milliseconds(20)) }
         let token = """
             {"metadata":{"name":"bootstrap-token-abcdef"},"type":"bootstrap.kubernetes.io/token",
-             "stringData":{"token-id":"abcdef","token-secret":"0123456789abcdef"}}
+             "stringData":{"token-id":"abcdef","token-secret":"0123456789abcdef",
+              "usage-bootstrap-authentication":"true"}}
             """
         machine.request(.post, "/api/v1/namespaces/kube-system/secrets", body: token)
         let name = try #require(MachineName("machine-2"))

@@ -1,6 +1,7 @@
 import DaemonProcess
 import HTTP
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 import Testing
 
@@ -89,9 +90,19 @@ struct HTTPLimitsTests {
         await #expect(throws: (any Error).self) {
             try await exchange.upgraded(headers: []) { _ in }
         }
-        let upstream = try await server.connectPlainly { _ in }
-        exchange.splice(with: upstream, sending: [])
+        let upstream = try await server.connectPlainly {
+            try $0.pipeline.syncOperations.addHTTPClientHandlers()
+        }
+        exchange.pass(HTTPRequestHead(version: .http1_1, method: .GET, uri: "/"), [], to: upstream)
         try await upstream.closeFuture.get()
+    }
+
+    @Test func `a client cannot fill memory while it waits for an upgrade`() async throws {
+        let server = try await TestServer()
+        let (channel, answer) = try await Self.open(server)
+        Self.send("GET /silence HTTP/1.1\r\nconnection: upgrade\r\nupgrade: a\r\n\r\n", on: channel)
+        Self.send(String(repeating: "a", count: 4 << 20), on: channel)
+        try await answer.waitForClose()
     }
 
     @Test("a body of the limit is taken, one byte more is refused with 413")

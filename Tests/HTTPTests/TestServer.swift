@@ -28,6 +28,8 @@ final class TestServer: Sendable {
         /// More than the kernel keeps for a connection.
         static let longBytes = 24_000_000
 
+        /// Takes every request once it is set.
+        let proxy = NIOLockedValueBox<HTTPProxy?>(nil)
         private let state = NIOLockedValueBox(State())
 
         private struct State {
@@ -46,6 +48,7 @@ final class TestServer: Sendable {
 
         func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
             state.withLockedValue { $0.requests += 1 }
+            if let proxy = proxy.withLockedValue({ $0 }) { return proxy.open(request, exchange) }
             exchange.announce([("x-announced", "yes")])
             switch request.head.uri {
             case "/stream":

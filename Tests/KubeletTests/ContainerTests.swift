@@ -176,7 +176,8 @@ import Testing
         #expect(
             world.created.last?.preparation.contains(
                 .subPath(
-                    volume: folder(world, "empty-dir", "v"), path: path, target: target,
+                    volume: folder(world, "empty-dir", "v"),
+                    path: (try? RelativePath(validating: path)) ?? "", target: target,
                     reason: "failed to prepare subPath for volumeMount \"v\" of container "
                         + "\"web\"")) == true)
         #expect(world.created.last?.mounts.first == Mount(hostPath: target, containerPath: "/v"))

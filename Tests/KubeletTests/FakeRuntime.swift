@@ -62,6 +62,7 @@ struct FakeRuntime {
     var imageSize: UInt64 = 1_000
     /// Whom images name as their user.
     var imageUserName = ""
+    var imageUser: Int64?
     /// The runtime's message when a container cannot be made, by its name.
     var createErrors: [String: String] = [:]
     /// The failure of commands that the runtime cannot run, by their first word.
@@ -246,7 +247,7 @@ struct FakeRuntime {
     func image(_ name: String) -> ImageState {
         var image = ImageState(
             id: "sha256:\(name)", repoDigests: ["\(ImageReference.repository(name))@sha256:1"],
-            sizeBytes: 1_000, userName: imageUserName)
+            sizeBytes: 1_000, user: imageUser, userName: imageUserName)
         image.tags = [name]
         return image
     }

@@ -1,4 +1,5 @@
 import Base
+import HostFacts
 import HostSystem
 import JSON
 import Kubelet

@@ -44,6 +44,23 @@ import Testing
         }
     }
 
+    @Test func `a tenant of default cannot respond for a public name`() {
+        var zone = zone
+        zone.update(SampleZone.service("org", .init()))
+        zone.update(
+            SampleZone.pod(
+                "p", ["10.244.9.9"], hostname: "example", subdomain: "org", services: ["org"]))
+        let question = DNSQuestion(name: "example.org", type: .a)
+        for failure in [upstream(code: 2), upstream(code: 5), nil] {
+            #expect(zone.resolve(question, client: "10.244.9.1", after: failure) == nil)
+            #expect(zone.resolve(question, client: "192.0.2.1", after: failure) == nil)
+        }
+        #expect(zone.resolve(question, client: "10.244.9.1", after: upstream(code: 3)) == nil)
+        #expect(
+            zone.resolve(question, client: "192.0.2.1", after: upstream(code: 3))
+                == response("example.org", [10, 244, 9, 9]))
+    }
+
     @Test(arguments: [
         ("busybox-2.default-subdomain", "10.244.9.1"),
         ("busybox-2.default-subdomain", "10.244.9.3"),

@@ -12,9 +12,9 @@ import Testing
         ]
 
     private static let shells = [
-        "HostSystem", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk", "ContainerRuntime",
-        "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork", "ClusterSetup", "Ceph",
-        "DaemonProcess", "ClusterAdmin", "NodeSetup", "Dashboard",
+        "HostSystem", "HostFacts", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk",
+        "ContainerRuntime", "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork",
+        "ClusterSetup", "Ceph", "DaemonProcess", "ClusterAdmin", "NodeSetup", "Dashboard",
     ]
 
     private static let libraries = [

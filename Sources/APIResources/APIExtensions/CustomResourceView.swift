@@ -21,7 +21,7 @@ package enum CustomResourceView {
     /// Why a definition may not have that path for a column or in its subresources; nil when it
     /// may. A path that cannot be read otherwise is no fault: its column is not shown.
     package static func fault(inPath path: String) -> String? {
-        path.hasPrefix(".") ? nil : "must be a simple json path starting with ."
+        path.hasBytePrefix(".") ? nil : "must be a simple json path starting with ."
     }
 }
 

@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 package import Store
@@ -148,12 +149,12 @@ private struct CustomVersion: Sendable {
     @Sendable private static func finalizerWarnings(_ document: JSON, _ old: JSON?) -> [String] {
         let known = (old?["metadata"]?["finalizers"]).strings
         let names = (document["metadata"]?["finalizers"]).strings.filter {
-            !known.contains($0) && !$0.contains("/")
+            !known.contains($0) && !$0.containsBytes("/")
                 && !ResourceDefinition.standardFinalizers.contains($0)
         }
         return names.sorted().map { name in
             "metadata.finalizers: \(quotedText(name)): prefer a domain-qualified finalizer name "
-                + (name.contains(".") ? "including a path (/) " : "")
+                + (name.containsBytes(".") ? "including a path (/) " : "")
                 + "to avoid accidental conflicts with other finalizer writers"
         }
     }

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// What a definition says of its own fields: their defaults, and which of them selectors may name.
@@ -91,7 +92,7 @@ extension DefinitionRules {
             v.at("jsonPath") { v in
                 let (type, fault) = declaredType(at: path, in: schema)
                 if let fault { return v.invalid(.string(path), "is an invalid path: \(fault)") }
-                if path.hasPrefix(".metadata.") {
+                if path.hasBytePrefix(".metadata.") {
                     v.invalid(.string(path), "must not point to fields in metadata")
                 }
                 if !["boolean", "integer", "string"].contains(type) {
@@ -110,13 +111,15 @@ extension DefinitionRules {
     private static func declaredType(
         at path: String, in schema: JSON
     ) -> (type: String, fault: String?) {
-        guard path.hasPrefix(".") else {
+        guard path.hasBytePrefix(".") else {
             return ("", "expected [ or . but got: \(path.prefix { !".[]".contains($0) })")
         }
-        guard !path.contains("[") else { return ("", "array notation is not allowed") }
-        guard !path.hasSuffix(".") else { return ("", "unexpected end of JSON path") }
+        guard !path.containsBytes("[") else { return ("", "array notation is not allowed") }
+        guard !path.hasByteSuffix(".") else { return ("", "unexpected end of JSON path") }
         var schema = schema
-        for name in path.dropFirst().split(separator: ".", omittingEmptySubsequences: false) {
+        for name in path.dropFirstBytes().splitBytes(
+            separator: ".", omittingEmptySubsequences: false)
+        {
             let inner = schema["properties"]?[String(name)] ?? schema["additionalProperties"]
             guard let inner else { return ("", "does not refer to a valid field") }
             schema = inner

@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -60,10 +61,12 @@ enum DefinitionRules {
         let faults = StringFormat.dnsSubdomain.faults(of: group)
         if !faults.isEmpty {
             v.at("group") { $0.invalid(.string(group), faults.joined(separator: ",")) }
-        } else if !group.contains(".") {
+        } else if !group.containsBytes(".") {
             v.at("group") {
                 $0.invalid(.string(group), "should be a domain with at least one dot")
             }
+        } else if group == CustomResource.reservedGroup {
+            v.at("group") { $0.invalid(.string(group), "is reserved for podmesh's own records") }
         }
     }
 
@@ -172,10 +175,10 @@ enum DefinitionRules {
         ] {
             let path = scale.text(name)
             validatePath(name, of: scale, &v)
-            guard path.hasPrefix(".") else { continue }
-            if !root.isEmpty, !path.hasPrefix(root + ".") {
+            guard path.hasBytePrefix(".") else { continue }
+            if !root.isEmpty, !path.hasBytePrefix(root + ".") {
                 v.at(name) { $0.invalid(.string(path), "should be a json path under \(root)") }
-            } else if root.isEmpty, !path.hasPrefix(".spec."), !path.hasPrefix(".status.") {
+            } else if root.isEmpty, !path.hasBytePrefix(".spec."), !path.hasBytePrefix(".status.") {
                 v.at(name) {
                     $0.invalid(
                         .string(path), "should be a json path under either .spec or .status")

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// Reads the steps of a ``JSONPath``, with all that client-go's parser lets pass.
@@ -118,7 +119,7 @@ struct JSONPathReader {
         let content = read { $0 == UInt8(ascii: "]") }
         guard next != nil else { return nil }
         position += 1
-        let parts = content.split(separator: ",", omittingEmptySubsequences: false)
+        let parts = content.splitBytes(separator: ",", omittingEmptySubsequences: false)
         guard parts.count > 1 else { return Self.bracketed(content) }
         var paths: [[Step]] = []
         for part in parts {
@@ -130,13 +131,13 @@ struct JSONPathReader {
 
     private static func bracketed(_ content: String) -> [Step]? {
         if content == "*" { return [.slice(start: nil, end: nil, stride: 1)] }
-        if content.utf8.count > 1, content.hasPrefix("'"), content.hasSuffix("'") {
+        if content.utf8.count > 1, content.hasBytePrefix("'"), content.hasByteSuffix("'") {
             // The name is read as after a dot, so one that has dots needs backslashes.
-            return steps(in: "." + content.dropFirst().dropLast())
+            return steps(in: "." + content.dropFirstBytes().dropLastBytes())
         }
         var numbers: [Int?] = []
-        for part in content.split(separator: ":", omittingEmptySubsequences: false) {
-            guard part.isEmpty || Int(part) != nil, !part.hasPrefix("+") else { return nil }
+        for part in content.splitBytes(separator: ":", omittingEmptySubsequences: false) {
+            guard part.isEmpty || Int(part) != nil, !part.hasBytePrefix("+") else { return nil }
             numbers.append(Int(part))
         }
         switch numbers.count {

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import Expressions
 import JSON
 
@@ -106,7 +107,7 @@ private struct RuleValidator {
         let before = tree.listKeys.flatMap { keys in owner.old?.array.map(keys.byIdentity) }
         for (index, element) in elements.enumerated() {
             path.push(index)
-            let old = before.flatMap { $0[tree.listKeys?.identity(of: element) ?? ""] }
+            let old = before.flatMap { $0[tree.listKeys?.identity(of: element) ?? ExactText("")] }
             let subject = Subject(
                 element, replacing: old, owner.type?.element, isUnchanged: owner.isUnchanged)
             validate(subject, items)
@@ -138,7 +139,7 @@ private struct RuleValidator {
         var variables = ["self": value]
         variables["oldSelf"] = old
         let result = try? expression.evaluate(variables, spending: &budget)
-        guard let text = result?.string?.trimmed, !text.isEmpty, !text.contains("\n"),
+        guard let text = result?.string?.trimmed, !text.isEmpty, !text.containsBytes("\n"),
             text.utf8.count <= Self.messageMax
         else { return rule.message }
         return text

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -139,7 +140,7 @@ struct SchemaValidator {
         guard elements.count > 1, schema.listType != .atomic else { return }
         let keys = ListKeys(schema.listType)
         guard old?.array.map(keys.areDistinct) ?? true else { return }
-        var seen: [String: Int] = [:]
+        var seen: [ExactText: Int] = [:]
         for (index, element) in elements.enumerated() {
             let identity = keys.identity(of: element)
             seen[identity, default: 0] += 1
@@ -247,13 +248,13 @@ struct ListKeys: Sendable {
         return .object(JSONObject(names.compactMap { name in element[name].map { (name, $0) } }))
     }
 
-    func identity(of element: JSON) -> String { shown(of: element).text }
+    func identity(of element: JSON) -> ExactText { ExactText(shown(of: element).text) }
 
     func areDistinct(_ elements: [JSON]) -> Bool {
         Set(elements.map(identity)).count == elements.count
     }
 
-    func byIdentity(_ elements: [JSON]) -> [String: JSON] {
+    func byIdentity(_ elements: [JSON]) -> [ExactText: JSON] {
         Dictionary(elements.map { (identity(of: $0), $0) }, uniquingKeysWith: { first, _ in first })
     }
 }

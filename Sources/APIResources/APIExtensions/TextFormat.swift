@@ -24,7 +24,7 @@ package enum TextFormat: String {
     private static func isMachineAddress(_ text: String) -> Bool {
         let parts = text.split(omittingEmptySubsequences: false) { $0 == ":" || $0 == "-" }
         return parts.count == 6 && parts.allSatisfy { $0.utf8.count == 2 && isHexadecimal($0) }
-            || text.split(separator: ".").count == 3
+            || text.splitBytes(separator: ".").count == 3
     }
 
     /// The dashes may be left out.

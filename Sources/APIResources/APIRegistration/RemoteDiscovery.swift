@@ -1,4 +1,5 @@
 import APISchema
+import Base
 package import JSON
 import Objects
 package import Store
@@ -33,10 +34,12 @@ package struct RemoteDiscovery: Sendable, Equatable {
         let path = "apis/\(apiVersion)"
         let url = index?["paths"]?[path]?.text("serverRelativeURL") ?? ""
         // The path is served here, too, so only what follows it is the server's to say.
-        documentURL = url.hasPrefix("/openapi/v3/\(path)") ? url : ""
+        documentURL = url.hasBytePrefix("/openapi/v3/\(path)") ? url : ""
         let swagger = swagger.flatMap { try? JSON(parsing: $0) }
         paths = JSONObject(
-            (swagger?["paths"]?.object ?? JSONObject()).filter { $0.name.hasPrefix("/\(path)/") }
+            (swagger?["paths"]?.object ?? JSONObject()).filter {
+                $0.name.hasBytePrefix("/\(path)/")
+            }
                 .map { ($0.name, $0.value) })
         definitions = swagger?["definitions"]?.object ?? JSONObject()
     }
@@ -88,7 +91,7 @@ extension RemoteDiscovery {
             ]
         }
         // Those with a slash are parts of others, which may stand behind them.
-        for resource in resources where !resource.text("name").contains("/") {
+        for resource in resources where !resource.text("name").containsBytes("/") {
             var entry: JSON = [
                 "resource": resource["name"] ?? "", "responseKind": kind(resource),
                 "scope": Self.scope(resource),
@@ -102,7 +105,8 @@ extension RemoteDiscovery {
             list.append(entry)
         }
         for resource in resources {
-            let parts = resource.text("name").split(separator: "/", maxSplits: 1).map(String.init)
+            let parts = resource.text("name").splitBytes(separator: "/", maxSplits: 1).map(
+                String.init)
             guard parts.count == 2 else { continue }
             let place = places[parts[0]] ?? list.count
             if place == list.count {

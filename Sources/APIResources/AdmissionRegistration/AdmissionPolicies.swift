@@ -117,7 +117,7 @@ enum AdmissionPolicyRules {
 
     private static func validateKind(_ kind: JSON, _ v: inout Validation) {
         let version = kind.text("apiVersion")
-        let parts = version.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = version.splitBytes(separator: "/", omittingEmptySubsequences: false)
         v.at("apiVersion") { v in
             if parts.count > 2 {
                 v.invalid(.string(version), "unexpected GroupVersion string: \(version)")

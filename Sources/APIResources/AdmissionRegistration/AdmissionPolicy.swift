@@ -1,4 +1,5 @@
 import APISchema
+import Base
 package import Expressions
 package import JSON
 package import Objects
@@ -30,7 +31,7 @@ package struct AdmissionPolicy: Sendable {
         package let kind: String
 
         package init(_ json: JSON) {
-            let parts = json.text("apiVersion").split(separator: "/").map(String.init)
+            let parts = json.text("apiVersion").splitBytes(separator: "/").map(String.init)
             group = parts.count > 1 ? parts[0] : ""
             version = parts.last ?? ""
             kind = json.text("kind")

@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -65,7 +66,7 @@ package enum WebhookRules {
             let faults = StringFormat.dnsSubdomain.faults(of: name)
             if !faults.isEmpty {
                 v.invalid(.string(name), faults.joined(separator: ","))
-            } else if name.split(separator: ".").count < 3 {
+            } else if name.splitBytes(separator: ".").count < 3 {
                 v.invalid(
                     .string(name),
                     "should be a domain with at least three segments separated by dots")
@@ -120,7 +121,9 @@ package enum WebhookRules {
                 v.at(index) { $0.required() }
                 continue
             }
-            let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+            let parts = text.splitBytes(
+                separator: "/", maxSplits: 1, omittingEmptySubsequences: false
+            )
                 .map(String.init)
             guard parts.count == 2 else { continue }
             if whole.contains(parts[0]) {
@@ -143,7 +146,7 @@ package enum WebhookRules {
             v.invalid(list, "if '*/*' is present, must not specify other resources")
         }
         // Kubernetes looks at the last one without subresource alone.
-        if resources.contains("*"), resources.last(where: { !$0.contains("/") }) != "*" {
+        if resources.contains("*"), resources.last(where: { !$0.containsBytes("/") }) != "*" {
             v.invalid(
                 list,
                 "if '*' is present, must not specify other resources without subresources")
@@ -193,8 +196,9 @@ package enum WebhookRules {
         guard path != "//" else {
             return v.invalid(.string(path), "segment[0] may not be empty")
         }
-        if !path.hasPrefix("/") { v.invalid(.string(path), "must start with a '/'") }
-        var steps = path.dropFirst().split(separator: "/", omittingEmptySubsequences: false)
+        if !path.hasBytePrefix("/") { v.invalid(.string(path), "must start with a '/'") }
+        var steps = path.dropFirstBytes().splitBytes(
+            separator: "/", omittingEmptySubsequences: false)
         if steps.count > 1, steps.last == "" { steps.removeLast() }
         for (index, step) in steps.enumerated() {
             guard !step.isEmpty else {

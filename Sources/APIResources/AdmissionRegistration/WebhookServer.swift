@@ -43,7 +43,7 @@ package struct WebhookServer: Sendable {
             case .service(_, _, _, let path): path
             case .url(let url): url.path
             }
-        return "\(path.hasPrefix("/") ? path : "/" + path)?timeout=\(timeoutSeconds)s"
+        return "\(path.hasBytePrefix("/") ? path : "/" + path)?timeout=\(timeoutSeconds)s"
     }
 
     /// Where the webhook is, as messages say it.

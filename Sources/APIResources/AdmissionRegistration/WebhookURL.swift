@@ -1,3 +1,5 @@
+import Base
+
 /// The parts of the URL that a webhook's configuration names, as far as they are there.
 package struct WebhookURL: Sendable, Equatable {
     private(set) var scheme = ""
@@ -13,26 +15,28 @@ package struct WebhookURL: Sendable, Equatable {
     init(_ text: String) {
         var rest = text[...]
         /// Cuts off what follows a mark.
-        func cut(behind mark: Character) -> String {
-            guard let index = rest.firstIndex(of: mark) else { return "" }
+        func cut(behind mark: String) -> String {
+            guard let index = rest.firstByteIndex(of: mark) else { return "" }
             defer { rest = rest[..<index] }
-            return String(rest[rest.index(after: index)...])
+            return String(rest[index...].dropFirstBytes())
         }
         fragment = cut(behind: "#")
         query = cut(behind: "?")
-        guard let colon = rest.firstIndex(of: ":"), rest[colon...].hasPrefix("://") else { return }
+        guard let colon = rest.firstByteIndex(of: ":"), rest[colon...].hasBytePrefix("://") else {
+            return
+        }
         scheme = String(rest[..<colon])
-        rest = rest[colon...].dropFirst(3)
-        if let slash = rest.firstIndex(of: "/") {
+        rest = rest[colon...].dropFirstBytes(3)
+        if let slash = rest.firstByteIndex(of: "/") {
             path = String(rest[slash...])
             rest = rest[..<slash]
         }
-        if let at = rest.lastIndex(of: "@") {
+        if let at = rest.lastByteIndex(of: "@") {
             user = String(rest[..<at])
-            rest = rest[at...].dropFirst()
+            rest = rest[at...].dropFirstBytes()
         }
-        if let colon = rest.lastIndex(of: ":"), !rest[colon...].contains("]") {
-            port = Int(rest[colon...].dropFirst())
+        if let colon = rest.lastByteIndex(of: ":"), !rest[colon...].containsBytes("]") {
+            port = Int(rest[colon...].dropFirstBytes())
             rest = rest[..<colon]
         }
         host = rest.filter { !"[]".contains($0) }

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 package import JSON
 package import Objects
 
@@ -47,7 +48,7 @@ extension WriteSelector {
             groups = json["apiGroups"].strings
             versions = json["apiVersions"].strings
             resources = json["resources"].strings.map { text in
-                let parts = text.split(separator: "/", maxSplits: 1).map(String.init)
+                let parts = text.splitBytes(separator: "/", maxSplits: 1).map(String.init)
                 return (parts.first ?? "", parts.count > 1 ? parts[1] : "")
             }
             scope = json.text("scope")

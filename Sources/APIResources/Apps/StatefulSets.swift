@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -164,7 +165,7 @@ extension ResourceDefinition {
                 let owner = (document["metadata"] ?? [:]).list("ownerReferences")
                     .first { $0.flag("controller") }
                 let controller = owner.map { owner in
-                    let group = owner.text("apiVersion").split(separator: "/").dropLast()
+                    let group = owner.text("apiVersion").splitBytes(separator: "/").dropLast()
                     let kind = ([owner.text("kind").lowercased()] + group.map(String.init))
                     return "\(kind.joined(separator: "."))/\(owner.text("name"))"
                 }

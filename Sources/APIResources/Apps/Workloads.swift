@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -205,7 +206,7 @@ enum WorkloadRules {
         case .integer(let count):
             if count < 0 { v.invalid(value, "must be greater than or equal to 0") }
         case .string(let text):
-            guard text.hasSuffix("%"), let percentage = UInt32(text.dropLast()) else {
+            guard text.hasByteSuffix("%"), let percentage = UInt32(text.dropLastBytes()) else {
                 return v.invalid(
                     value,
                     "a valid percent string must be a numeric string followed by an ending '%' "

@@ -53,6 +53,6 @@ enum AutoscalerTable {
         } else {
             text = "\(current["value"]?.string ?? "<unknown>")/\(target.text("value"))"
         }
-        return type.hasSuffix("Resource") ? "\(source.text("name")): \(text)" : text
+        return type.hasByteSuffix("Resource") ? "\(source.text("name")): \(text)" : text
     }
 }

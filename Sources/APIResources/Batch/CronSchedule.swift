@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// The five fields of cron, or one of its short forms such as `@daily`.
@@ -19,10 +20,10 @@ enum CronSchedule {
 
     /// What is wrong with a schedule, or nil.
     static func fault(of schedule: String) -> String? {
-        if schedule.hasPrefix("@") {
-            if schedule.hasPrefix("@every ") {
+        if schedule.hasBytePrefix("@") {
+            if schedule.hasBytePrefix("@every ") {
                 do throws(GoDuration.Fault) {
-                    _ = try GoDuration.parse(String(schedule.dropFirst(7)))
+                    _ = try GoDuration.parse(String(schedule.dropFirstBytes(7)))
                     return nil
                 } catch {
                     return "failed to parse duration \(schedule): time: \(error.message)"
@@ -36,7 +37,7 @@ enum CronSchedule {
                 + "[\(parts.joined(separator: " "))]"
         }
         for (part, field) in zip(parts, fields) {
-            for range in part.split(separator: ",") {
+            for range in part.splitBytes(separator: ",") {
                 if let fault = fault(of: range, field.bounds, field.names) { return fault }
             }
         }
@@ -47,7 +48,7 @@ enum CronSchedule {
     private static func fault(
         of range: Substring, _ bounds: ClosedRange<Int>, _ names: [String]
     ) -> String? {
-        let pieces = range.split(separator: "/", omittingEmptySubsequences: false)
+        let pieces = range.splitBytes(separator: "/", omittingEmptySubsequences: false)
         guard pieces.count <= 2 else { return "too many slashes: \(range)" }
         if pieces.count == 2 {
             guard let step = Int(pieces[1]), step >= 0 else {
@@ -57,7 +58,7 @@ enum CronSchedule {
             if step == 0 { return "step of range should be a positive number: \(range)" }
         }
         if pieces[0] == "*" || pieces[0] == "?" { return nil }
-        let ends = pieces[0].split(separator: "-", omittingEmptySubsequences: false)
+        let ends = pieces[0].splitBytes(separator: "-", omittingEmptySubsequences: false)
         guard ends.count <= 2 else { return "too many hyphens: \(range)" }
         var numbers: [Int] = []
         for end in ends {

@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// Numbers of an indexed Job's Pods as text: `1,3-5`, in rising order.
@@ -9,8 +10,8 @@ enum JobIndexes {
         guard !text.isEmpty else { return 0 }
         var count: Int64 = 0
         var last: Int64?
-        for part in text.split(separator: ",", omittingEmptySubsequences: false) {
-            let limits = part.split(separator: "-", omittingEmptySubsequences: false)
+        for part in text.splitBytes(separator: ",", omittingEmptySubsequences: false) {
+            let limits = part.splitBytes(separator: "-", omittingEmptySubsequences: false)
             guard limits.count <= 2, let start = limits.first, let end = limits.last else {
                 throw JobIndexFault(
                     "the fragment \(quotedText(String(part))) violates the requirement that an "

@@ -42,14 +42,15 @@ package enum CertificateRules {
     private static func validate(signer: String, _ v: inout Validation) {
         // The schema asks for one.
         guard !signer.isEmpty else { return }
-        let parts = signer.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+        let parts = signer.splitBytes(separator: "/", omittingEmptySubsequences: false).map(
+            String.init)
         guard parts.count == 2 else {
             return v.invalid(
                 .string(signer),
                 "must be a fully qualified domain and path of the form 'example.com/signer-name'")
         }
         validate(labels: parts[0], .dnsLabel, &v)
-        if !parts[0].contains(".") { v.invalid(.string(parts[0]), DomainRules.tooShort) }
+        if !parts[0].containsBytes(".") { v.invalid(.string(parts[0]), DomainRules.tooShort) }
         validate(labels: parts[1], .dnsSubdomain, &v)
     }
 
@@ -57,7 +58,9 @@ package enum CertificateRules {
     private static func validate(
         labels text: String, _ format: StringFormat, _ v: inout Validation
     ) {
-        for label in text.split(separator: ".", omittingEmptySubsequences: false).map(String.init) {
+        for label in text.splitBytes(separator: ".", omittingEmptySubsequences: false).map(
+            String.init)
+        {
             let faults = format.faults(of: label)
             for fault in faults {
                 v.invalid(.string(text), "validating label \(quotedText(label)): \(fault)")

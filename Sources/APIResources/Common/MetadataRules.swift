@@ -1,4 +1,5 @@
 package import APISchema
+import Base
 package import JSON
 import Objects
 
@@ -20,7 +21,7 @@ extension ResourceDefinition {
         let prefix = metadata["generateName"]?.string ?? ""
         if !prefix.isEmpty {
             // The server appends to the prefix, so a dash at its end is fine.
-            let probe = prefix.hasSuffix("-") ? prefix.dropLast() + "a" : prefix[...]
+            let probe = prefix.hasByteSuffix("-") ? prefix.dropLastBytes() + "a" : prefix[...]
             for fault in strategy.nameFormat.faults(of: String(probe)) {
                 v.at("generateName") { $0.invalid(.string(prefix), fault) }
             }
@@ -95,7 +96,7 @@ extension ResourceDefinition {
             for fault in StringFormat.qualifiedName.faults(of: name) {
                 v.invalid(finalizer, fault)
             }
-            if needDomains, !name.contains("/"), !standardFinalizers.contains(name) {
+            if needDomains, !name.containsBytes("/"), !standardFinalizers.contains(name) {
                 v.invalid(
                     finalizer,
                     "name is neither a standard finalizer name nor is it fully qualified")

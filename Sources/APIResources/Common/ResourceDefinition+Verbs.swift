@@ -208,7 +208,7 @@ extension ResourceDefinition {
     private static func hasAlphaAnnotation(_ document: JSON) -> Bool {
         let annotations = document["metadata"]?["annotations"]?.object ?? [:]
         return !annotations.holdsForAll { name, _ in
-            !name.prefix { $0 != "/" }.hasSuffix(".alpha.kubernetes.io")
+            !name.prefix(beforeByte: "/").hasByteSuffix(".alpha.kubernetes.io")
         }
     }
 
@@ -294,5 +294,7 @@ extension JSON {
 
 extension Resource {
     /// The type of Kubernetes that stands for all versions of the resource: `apps.Deployment`.
-    package var goType: String { "\(group.isEmpty ? "core" : group.prefix { $0 != "." }).\(kind)" }
+    package var goType: String {
+        "\(group.isEmpty ? "core" : group.prefix(beforeByte: ".")).\(kind)"
+    }
 }

@@ -68,7 +68,7 @@ package final class ResourceDefinition: Sendable {
         self.strategy = strategy
         blank = FieldSet(
             fields: (strategy.blank + ["metadata"]).flatMap { path in
-                let names = path.split(separator: ".").map(String.init)
+                let names = path.splitBytes(separator: ".").map(String.init)
                 return names.indices.map { Array(names[...$0]) }
             })
         renderer = DocumentRenderer(resource)
@@ -144,7 +144,7 @@ package struct SelectableField: Sendable {
 
     /// A field at the path that its name spells.
     init(_ name: String) {
-        let path = name.split(separator: ".").map(String.init)
+        let path = name.splitBytes(separator: ".").map(String.init)
         self.init(name) { $0[path: path]?.selectorText ?? "" }
     }
 

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -21,23 +22,23 @@ enum ResourceNames {
 
     /// Whether quotas know the name without asking whose it is.
     static func isOfQuotas(_ name: String) -> Bool {
-        ofQuotas.contains(name) || name.hasPrefix("hugepages-")
-            || name.hasPrefix("requests.hugepages-")
+        ofQuotas.contains(name) || name.hasBytePrefix("hugepages-")
+            || name.hasBytePrefix("requests.hugepages-")
     }
 
     /// Whether a resource comes from a vendor, as devices do.
     static func isVendors(_ name: String) -> Bool {
-        name.utf8.contains(UInt8(ascii: "/")) && !name.contains("kubernetes.io/")
+        name.utf8.contains(UInt8(ascii: "/")) && !name.containsBytes("kubernetes.io/")
     }
 
     /// Whether containers may be allowed more of a resource than they ask for.
     static func isOvercommitted(_ name: String) -> Bool {
-        !isVendors(name) && !name.hasPrefix("hugepages-")
+        !isVendors(name) && !name.hasBytePrefix("hugepages-")
     }
 
     /// Whether a Pod as a whole may ask for a resource.
     static func isOfWholePods(_ name: String) -> Bool {
-        name == "cpu" || name == "memory" || name.hasPrefix("hugepages-")
+        name == "cpu" || name == "memory" || name.hasBytePrefix("hugepages-")
     }
 
     /// Judges a name at the place where the walk stands.
@@ -51,7 +52,7 @@ enum ResourceNames {
         }
         switch owner {
         case .container:
-            if !isQualified, !ofContainers.contains(name), !name.hasPrefix("hugepages-") {
+            if !isQualified, !ofContainers.contains(name), !name.hasBytePrefix("hugepages-") {
                 v.invalid(.string(name), "must be a standard resource for containers")
             }
         case .pod:

@@ -19,10 +19,10 @@ enum KeyPairWarnings {
         let text = String(decoding: Base.Base64.decode(value) ?? [], as: UTF8.self)
         let (start, end) = ("-----BEGIN ", "-----")
         let lines = text.split(whereSeparator: \.isNewline)
-        let ends = Set(lines.filter { $0.hasPrefix("-----END ") })
+        let ends = Set(lines.filter { $0.hasBytePrefix("-----END ") })
         return lines.compactMap { line in
-            guard line.hasPrefix(start), line.hasSuffix(end) else { return nil }
-            let type = line.dropFirst(start.count).dropLast(end.count)
+            guard line.hasBytePrefix(start), line.hasByteSuffix(end) else { return nil }
+            let type = line.dropFirstBytes(start.utf8.count).dropLastBytes(end.utf8.count)
             return ends.contains("-----END \(type)-----") ? String(type) : nil
         }
     }
@@ -30,7 +30,7 @@ enum KeyPairWarnings {
     private static func fault(ofCertificate blocks: [String]) -> String? {
         if blocks.contains("CERTIFICATE") { return nil }
         if blocks.isEmpty { return "failed to find any PEM data in certificate input" }
-        if blocks.count == 1, blocks[0].hasSuffix("PRIVATE KEY") {
+        if blocks.count == 1, blocks[0].hasByteSuffix("PRIVATE KEY") {
             return "failed to find certificate PEM data in certificate input, but did find a "
                 + "private key; PEM inputs may have been switched"
         }
@@ -39,7 +39,7 @@ enum KeyPairWarnings {
     }
 
     private static func fault(ofKey blocks: [String]) -> String? {
-        if blocks.contains(where: { $0.hasSuffix("PRIVATE KEY") }) { return nil }
+        if blocks.contains(where: { $0.hasByteSuffix("PRIVATE KEY") }) { return nil }
         if blocks.isEmpty { return "failed to find any PEM data in key input" }
         if blocks == ["CERTIFICATE"] {
             return "found a certificate rather than a key in the PEM for the private key"

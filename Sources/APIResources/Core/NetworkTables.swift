@@ -77,7 +77,7 @@ enum EndpointTable {
             if ports.isEmpty { addresses += hosts }
             for port in ports.prefix(shownMax).map({ $0.count("port") }) {
                 addresses += hosts.map {
-                    $0.contains(":") ? "[\($0)]:\(port)" : "\($0):\(port)"
+                    $0.containsBytes(":") ? "[\($0)]:\(port)" : "\($0):\(port)"
                 }
             }
         }

@@ -53,8 +53,8 @@ enum NodeTable {
         let prefix = "node-role.kubernetes.io/"
         var roles: Set<String> = []
         for (name, value) in (document["metadata"]?["labels"] ?? [:]).members {
-            if name.hasPrefix(prefix), name != prefix {
-                roles.insert(String(name.dropFirst(prefix.count)))
+            if name.hasBytePrefix(prefix), name != prefix {
+                roles.insert(String(name.dropFirstBytes(prefix.utf8.count)))
             } else if name == "kubernetes.io/role", let role = value.string, !role.isEmpty {
                 roles.insert(role)
             }

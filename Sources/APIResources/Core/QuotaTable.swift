@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// What `kubectl get resourcequotas` shows of what is used.
@@ -11,7 +12,7 @@ enum QuotaTable {
         }
         return [false, true].map { isLimit in
             .string(
-                lines.filter { $0.name.hasPrefix("limits.") == isLimit }.map(\.text)
+                lines.filter { $0.name.hasBytePrefix("limits.") == isLimit }.map(\.text)
                     .joined(separator: ", "))
         }
     }

@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -92,7 +93,7 @@ enum LimitRangeRules {
             v.at("type") { v in
                 let faults = StringFormat.qualifiedName.faults(of: type)
                 for fault in faults { v.invalid(.string(type), fault) }
-                if faults.isEmpty, !type.contains("/"), !types.contains(type) {
+                if faults.isEmpty, !type.containsBytes("/"), !types.contains(type) {
                     v.invalid(.string(type), "must be a standard limit type or fully qualified")
                 }
                 if !seen.insert(type).inserted { v.duplicate(.string(type)) }

@@ -103,7 +103,7 @@ package enum ServiceRules {
             v.at("ipFamilyPolicy") { $0.forbidden("may not be set for ExternalName services") }
         }
         let name = spec.text("externalName")
-        let host = name.hasSuffix(".") ? String(name.dropLast()) : name
+        let host = name.hasByteSuffix(".") ? String(name.dropLastBytes()) : name
         v.at("externalName") { v in
             guard !host.isEmpty else { return v.required() }
             v.check(host, is: .dnsSubdomain)
@@ -207,11 +207,11 @@ package enum ServiceRules {
         let fault: String? =
             if small == "0.0.0.0" || small == "::" {
                 "may not be unspecified (\(address))"
-            } else if small.hasPrefix("127.") || small == "::1" {
+            } else if small.hasBytePrefix("127.") || small == "::1" {
                 "may not be in the loopback range (127.0.0.0/8, ::1/128)"
-            } else if small.hasPrefix("169.254.") || small.hasPrefix("fe80:") {
+            } else if small.hasBytePrefix("169.254.") || small.hasBytePrefix("fe80:") {
                 "may not be in the link-local range (169.254.0.0/16, fe80::/10)"
-            } else if small.hasPrefix("224.0.0.") || small.hasPrefix("ff02:") {
+            } else if small.hasBytePrefix("224.0.0.") || small.hasBytePrefix("ff02:") {
                 "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"
             } else {
                 nil
@@ -228,7 +228,7 @@ package enum ServiceRules {
             }
             v.each(ranges) { v, range in
                 // Blanks are allowed, as they were in the annotation that came first.
-                let text = range.string?.split(separator: " ").joined() ?? ""
+                let text = range.string?.splitBytes(separator: " ").joined() ?? ""
                 if let fault = AddressBlock.fault(of: text) { v.invalid(.string(text), fault) }
             }
         }

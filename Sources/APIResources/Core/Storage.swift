@@ -1,5 +1,6 @@
 package import APISchema
 import APITypes
+import Base
 package import JSON
 import Objects
 
@@ -171,7 +172,7 @@ package enum StorageRules {
             v.at("volumeMode") { $0.invalid(spec["volumeMode"], "field is immutable") }
         }
         guard let affinity = oldSpec["nodeAffinity"], spec["nodeAffinity"] != affinity,
-            !affinity.quoted.contains("beta.kubernetes.io/")
+            !affinity.quoted.containsBytes("beta.kubernetes.io/")
         else { return }
         v.at("nodeAffinity") {
             $0.invalid(
@@ -192,12 +193,8 @@ package enum StorageRules {
 
     private static func validatePath(_ spec: JSON, _ v: inout Validation) {
         for name in ["hostPath", "local"] {
-            guard let path = spec[name]?["path"]?.string,
-                path.split(separator: "/").contains("..")
-            else { continue }
-            v.at(name) { v in
-                v.at("path") { $0.invalid(.string(path), "must not contain '..'") }
-            }
+            guard let path = spec[name]?["path"]?.string else { continue }
+            v.at([name, "path"]) { PodRules.validateNoBackstep(path, &$0) }
         }
         let isRoot = spec["hostPath"]?.text("path") == "/"
         if isRoot, spec.text("persistentVolumeReclaimPolicy") == "Recycle" {

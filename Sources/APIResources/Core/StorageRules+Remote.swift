@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// Storage that is reached over a network, of a Pod or of a PersistentVolume. That of clouds is
@@ -9,7 +10,7 @@ extension StorageRules {
         switch name {
         case "fc": validate(fibreChannel: source, &v)
         case "iscsi": validate(iscsi: source, &v)
-        case "nfs" where !source.text("path").hasPrefix("/"):
+        case "nfs" where !source.text("path").hasBytePrefix("/"):
             v.at("path") { $0.invalid(source["path"], "must be an absolute path") }
         default: break
         }
@@ -35,7 +36,7 @@ extension StorageRules {
         // The small letter is Kubernetes'.
         for (field, place) in [("iqn", "iqn"), ("initiatorName", "initiatorname")] {
             guard let name = source[field]?.string, field != "iqn" || !name.isEmpty,
-                !["iqn", "eui", "naa"].contains(where: name.hasPrefix)
+                !["iqn", "eui", "naa"].contains(where: name.hasBytePrefix)
             else { continue }
             v.at(place) {
                 $0.invalid(.string(name), "must be valid format starting with iqn, eui, or naa")

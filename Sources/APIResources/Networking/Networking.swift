@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -205,12 +206,13 @@ package enum IngressRules {
 
     /// Judges a host's name, which may stand for all below a domain.
     private static func validate(host: String, _ v: inout Validation) {
-        guard host.contains("*") else {
+        guard host.containsBytes("*") else {
             v.check(host, is: .dnsSubdomain)
             return
         }
-        let domain = String(host.dropFirst(2))
-        guard !host.hasPrefix("*.") || !StringFormat.dnsSubdomain.faults(of: domain).isEmpty else {
+        let domain = String(host.dropFirstBytes(2))
+        guard !host.hasBytePrefix("*.") || !StringFormat.dnsSubdomain.faults(of: domain).isEmpty
+        else {
             return
         }
         v.invalid(
@@ -228,14 +230,14 @@ package enum IngressRules {
         let text = path.text("path")
         let isCompared = path.text("pathType") != "ImplementationSpecific"
         v.at("path") { v in
-            if isCompared || !text.isEmpty, !text.hasPrefix("/") {
+            if isCompared || !text.isEmpty, !text.hasBytePrefix("/") {
                 v.invalid(.string(text), "must be an absolute path")
             }
             guard isCompared else { return }
             for part in ["//", "/./", "/../", "%2f", "%2F"] where text.contains(part) {
                 v.invalid(.string(text), "must not contain '\(part)'")
             }
-            for end in ["/..", "/."] where text.hasSuffix(end) {
+            for end in ["/..", "/."] where text.hasByteSuffix(end) {
                 v.invalid(.string(text), "cannot end with '\(end)'")
             }
         }

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -15,7 +16,7 @@ enum ServiceCIDRRules {
                 guard let fault = AddressBlock.fault(of: block) else { continue }
                 v.at(index) { $0.invalid(.string(block), fault) }
             }
-            if blocks.count == 2, blocks[0].contains(":") == blocks[1].contains(":") {
+            if blocks.count == 2, blocks[0].containsBytes(":") == blocks[1].containsBytes(":") {
                 v.invalid(
                     document["spec"],
                     "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and "

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import Expressions
 import JSON
 
@@ -24,7 +25,7 @@ enum DeviceRules {
         guard let name: String = spec["extendedResourceName"]?.string else { return }
         // A quota names the resource with this prefix, so that must be a qualified name too.
         let prefix: String = "requests."
-        if !ResourceNames.isVendors(name) || name.hasPrefix(prefix)
+        if !ResourceNames.isVendors(name) || name.hasBytePrefix(prefix)
             || !StringFormat.qualifiedName.faults(of: prefix + name).isEmpty
         {
             v.at("extendedResourceName") {
@@ -78,14 +79,14 @@ enum DeviceRules {
     static func validate(poolName name: String, _ v: inout Validation) {
         guard !name.isEmpty else { return }
         guard name.utf8.count <= 253 else { return v.tooLong(limit: 253) }
-        for part in name.split(separator: "/", omittingEmptySubsequences: false) {
+        for part in name.splitBytes(separator: "/", omittingEmptySubsequences: false) {
             v.check(String(part), is: .dnsSubdomain)
         }
     }
 
     /// The name of an attribute or a capacity: `[domain/]identifier`.
     static func validate(attributeName name: String, _ v: inout Validation) {
-        let parts: [Substring] = name.split(
+        let parts: [Substring] = name.splitBytes(
             separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         if parts.count == 2 {
             if parts[0].isEmpty { v.invalid(.string(name), "the domain must not be empty") }

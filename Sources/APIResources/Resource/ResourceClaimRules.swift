@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// Defaults and validation of the spec of a ResourceClaim, also inside a template.
@@ -85,7 +86,7 @@ enum ResourceClaimRules {
         let name: String = constraint.text(field)
         v.at(field) { v in
             DeviceRules.validate(attributeName: name, &v)
-            if !name.contains("/") {
+            if !name.containsBytes("/") {
                 v.invalid(.string(name), "must be a domain and a name separated by a slash")
             }
         }

@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 
 /// The status of a ResourceClaim.
@@ -94,7 +95,7 @@ enum ResourceClaimStatusRules {
     }
 
     private static func isUUID(_ text: String) -> Bool {
-        text.split(separator: "-", omittingEmptySubsequences: false).map(\.count)
+        text.splitBytes(separator: "-", omittingEmptySubsequences: false).map(\.count)
             == [8, 4, 4, 4, 12] && text.allSatisfy("0123456789abcdef-".contains)
     }
 

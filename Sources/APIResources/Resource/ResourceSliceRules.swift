@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// Validation of a ResourceSlice.
@@ -109,13 +110,13 @@ enum ResourceSliceRules {
         func cut(_ text: inout Substring, at mark: Character) -> [Substring] {
             guard let index: String.Index = text.firstIndex(of: mark) else { return [] }
             defer { text = text[..<index] }
-            return text[index...].dropFirst().split(
+            return text[index...].dropFirstBytes().splitBytes(
                 separator: ".", omittingEmptySubsequences: false)
         }
         var rest: Substring = text[...]
         let build: [Substring] = cut(&rest, at: "+")
         let prerelease: [Substring] = cut(&rest, at: "-")
-        let numbers: [Substring] = rest.split(separator: ".", omittingEmptySubsequences: false)
+        let numbers: [Substring] = rest.splitBytes(separator: ".", omittingEmptySubsequences: false)
         let hasLeadingZero: Bool = (numbers + prerelease).contains {
             $0.count > 1 && $0.first == "0" && $0.allSatisfy(\.isNumber)
         }

@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -21,7 +22,7 @@ extension ResourceDefinition {
             validate: { document, v in
                 let name = document["metadata"]?.text("name") ?? ""
                 let value = document.count("value")
-                if name.hasPrefix("system-") {
+                if name.hasBytePrefix("system-") {
                     guard let fault = fault(ofSystemClass: name, document) else { return }
                     v.at(["metadata", "name"]) {
                         $0.forbidden(

@@ -9,6 +9,8 @@ struct AdmissionPlugin: Sendable {
 
     /// Whose writes it hears of; nil for those of all.
     var resources: [Resource]?
+    /// Prepares a new document for the defaults of its type.
+    var beforeCreate: Step?
     /// Completes a new document, and claims what belongs to it alone.
     var onCreate: Step?
     /// Gives a replacement what its writer need not know, before anybody compares it with the old.
@@ -28,7 +30,7 @@ struct AdmissionPlugin: Sendable {
         .podResize, .defaultStorageClass, .claimProtection, .volumeProtection, .volumePhase,
         .defaultIngressClass, .serviceAddresses, .certificateRequests, .escalation,
         .deviceAdminAccess, .resourceClaimStatus, .deviceTaintTimes,
-        .policyTypes, .parameterRights, .quotaUsage, .resourceQuota,
+        .denyExternalIPs, .policyTypes, .parameterRights, .quotaUsage, .resourceQuota,
     ]
 
     private static let chainForAll: [AdmissionPlugin] = chain.filter { $0.resources == nil }

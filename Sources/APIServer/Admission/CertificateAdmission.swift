@@ -47,8 +47,8 @@ extension Evaluation {
             let text = Base.Base64.decode(spec.text("request"))
         else { return }
         let lines = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isNewline)
-        let body = lines.drop { !$0.hasPrefix("-----BEGIN") }.dropFirst()
-            .prefix { !$0.hasPrefix("-----END") }.joined()
+        let body = lines.drop { !$0.hasBytePrefix("-----BEGIN") }.dropFirst()
+            .prefix { !$0.hasBytePrefix("-----END") }.joined()
         guard let request = Base.Base64.decode(body),
             Self.mastersMarks.contains(where: { $0.isFound(in: request) })
         else { return }
@@ -75,7 +75,7 @@ extension Evaluation {
         default: return
         }
         let signer = old["spec"]?.text("signerName") ?? ""
-        let domain = signer.split(separator: "/").first.map { "\($0)/*" } ?? ""
+        let domain = signer.splitBytes(separator: "/").first.map { "\($0)/*" } ?? ""
         let isAllowed = [signer, domain].contains { name in
             authorizer.allows(
                 Action(

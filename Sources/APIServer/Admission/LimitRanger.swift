@@ -7,6 +7,15 @@ import Store
 extension AdmissionPlugin {
     static let limitDefaults = AdmissionPlugin(
         resources: [.pods],
+        beforeCreate: { write, evaluation throws(StatusError) in
+            // Pod-level requests default to the containers' sum, so those come first.
+            let path = ["spec", "resources"]
+            guard let whole = write.document[path: path] else { return }
+            write.document[path: path] = nil
+            write.target.definition.applyDefaults(&write.document)
+            try evaluation.applyLimitDefaults(&write.document, write.target)
+            write.document[path: path] = whole
+        },
         onCreate: { write, evaluation throws(StatusError) in
             try evaluation.applyLimitDefaults(&write.document, write.target)
         })

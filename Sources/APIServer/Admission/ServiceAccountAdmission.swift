@@ -87,7 +87,7 @@ extension Evaluation {
         let volumes = document["spec"]?["volumes"]?.array ?? []
         // A document that was exported and sent back has the volume already.
         let present = volumes.first {
-            $0["name"]?.string?.hasPrefix(Self.volumePrefix) ?? false && $0["projected"] != nil
+            $0["name"]?.string?.hasBytePrefix(Self.volumePrefix) ?? false && $0["projected"] != nil
         }
         let name = present?["name"]?.string ?? Self.volumeName(of: account)
         var isMounted = false

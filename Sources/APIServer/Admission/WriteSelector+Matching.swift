@@ -1,4 +1,5 @@
 import APIResources
+import Base
 import JSON
 import Objects
 
@@ -38,7 +39,7 @@ extension WriteSelector {
 extension WriteSelector.Rule {
     func matches(_ request: WebhookRequest, as resource: Resource) -> Bool {
         func holds(_ values: [String], _ value: String) -> Bool {
-            values.contains { $0 == "*" || $0 == value }
+            values.contains { $0 == "*" || $0.isExactly(value) }
         }
         guard holds(operations, request.operation.rawValue), holds(groups, resource.group),
             holds(versions, resource.version),

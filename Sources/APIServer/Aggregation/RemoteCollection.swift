@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -17,7 +18,7 @@ package struct RemoteCollection: Sendable, Equatable {
     package static func all(
         in namespace: String, of apiVersion: String, list: [UInt8]
     ) -> [RemoteCollection] {
-        let group = apiVersion.prefix { $0 != "/" }
+        let group = apiVersion.prefix(beforeByte: "/")
         let resources = (try? JSON(parsing: list))?.list("resources") ?? []
         return resources.compactMap { resource in
             let name = resource.text("name")

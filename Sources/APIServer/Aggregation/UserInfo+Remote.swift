@@ -13,10 +13,12 @@ extension UserInfo {
     }
 
     /// Whether each of them is a line of its own. A certificate may name its owner as it likes, and
-    /// what follows a line break would be another header.
-    var fitsHeaders: Bool {
+    /// what follows a line break would be another header. Blanks at its ends would be dropped.
+    package var fitsHeaders: Bool {
         remoteHeaders.allSatisfy { header in
-            header.value.utf8.allSatisfy { $0 == 9 || $0 >= 32 && $0 != 127 }
+            let bytes = header.value.utf8
+            return bytes.allSatisfy { $0 == 9 || $0 >= 32 && $0 != 127 }
+                && bytes.first ?? 33 > 32 && bytes.last ?? 33 > 32
         }
     }
 

@@ -118,7 +118,7 @@ package struct AuditTrail: Sendable {
     }
 
     private func document(of response: APIResponse) -> JSON? {
-        guard !response.body.isEmpty, response.contentType.hasPrefix("application/json") else {
+        guard !response.body.isEmpty, response.contentType.hasBytePrefix("application/json") else {
             return nil
         }
         return try? JSON(parsing: response.body)

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// How much of a request the audit log holds (`audit.k8s.io/v1` Level).
@@ -119,13 +120,13 @@ package struct AuditPolicy: Sendable, Equatable {
                     + "regular resources and non-resource URLs")
         }
         for url in rule.nonResourceURLs where url != "*" {
-            guard url.hasPrefix("/") else {
+            guard url.hasBytePrefix("/") else {
                 throw Fault(
                     field: "\(path).nonResourceURLs",
                     description: "\(path).nonResourceURLs: Invalid value: \"\(url)\": non-resource "
                         + "URL rules must begin with a '/' character")
             }
-            guard !url.dropLast().contains("*") else {
+            guard !url.dropLastBytes().containsBytes("*") else {
                 throw Fault(
                     field: "\(path).nonResourceURLs",
                     description: "\(path).nonResourceURLs: Invalid value: \"\(url)\": non-resource "
@@ -220,7 +221,7 @@ extension AuditPolicy.Rule {
         guard !nonResourceURLs.isEmpty else { return true }
         guard let path = action.path else { return false }
         return nonResourceURLs.contains {
-            $0 == path || $0.hasSuffix("*") && path.hasPrefix($0.dropLast())
+            $0 == path || $0.hasByteSuffix("*") && path.hasBytePrefix($0.dropLastBytes())
         }
     }
 }

@@ -50,6 +50,7 @@ extension APICore {
         audited.isLongRunning = audited.action.isLongRunning
         guard let user = try? identify(request.credential, evaluation) else { return audited }
         audited.user = user
+        guard !request.bypassesAuthorizer else { return audited }
         guard let actor = try? impersonated(by: user, request, evaluation) else { return audited }
         if request.impersonation != nil { audited.impersonated = actor }
         let authorizer = evaluation.authorizer

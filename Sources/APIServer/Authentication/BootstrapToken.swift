@@ -13,7 +13,7 @@ package struct BootstrapToken: Sendable, Equatable {
 
     /// Reads `abcdef.0123456789abcdef`; nil when the text is no such token.
     package init?(_ text: String) {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 2, parts[0].utf8.count == 6, parts[1].utf8.count == 16,
             text.utf8.allSatisfy({
                 (0x30...0x39).contains($0) || (0x61...0x7A).contains($0)
@@ -47,9 +47,9 @@ extension Evaluation {
             guard let expiry = WallTime(rfc3339: text), wall < expiry else { return nil }
         }
         var groups = ["system:bootstrappers"]
-        for group in (value("auth-extra-groups") ?? "").split(separator: ",") {
+        for group in (value("auth-extra-groups") ?? "").splitBytes(separator: ",") {
             // A Secret cannot lend the groups that Kubernetes itself gives meaning to.
-            guard group.hasPrefix("system:bootstrappers:") else { return nil }
+            guard group.hasBytePrefix("system:bootstrappers:") else { return nil }
             groups.append(String(group))
         }
         return UserInfo(

@@ -90,7 +90,7 @@ package final class TokenClaims: Sendable, Equatable {
         // The claims are the second of its three parts, in the alphabet of RFC 4648 §5.
         let spelled = Base.Base64.encode(text).filter { $0 != "=" }
             .map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 }
-        let parts = String(decoding: token, as: UTF8.self).split(separator: ".")
+        let parts = String(decoding: token, as: UTF8.self).splitBytes(separator: ".")
         return parts.count == 3 && parts[1].elementsEqual(spelled)
     }
 

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 package import JSON
 import Objects
 
@@ -46,7 +47,7 @@ package struct UserInfo: Sendable, Equatable {
 
     package var isMaster: Bool { groups.contains(Self.masters) }
     package var isMachine: Bool { groups.contains("system:nodes") }
-    package var isServiceAccount: Bool { name.hasPrefix("system:serviceaccount:") }
+    package var isServiceAccount: Bool { name.hasBytePrefix("system:serviceaccount:") }
     package var isAnonymous: Bool { name == "system:anonymous" }
 
     package var json: JSON {
@@ -98,7 +99,8 @@ package struct Impersonation: Sendable, Equatable {
 
     /// Namespace and name, when the user is a service account.
     var serviceAccount: (namespace: String, name: String)? {
-        let parts = user.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+        let parts = user.splitBytes(separator: ":", omittingEmptySubsequences: false).map(
+            String.init)
         guard parts.count == 4, parts[0] == "system", parts[1] == "serviceaccount" else {
             return nil
         }
@@ -108,8 +110,8 @@ package struct Impersonation: Sendable, Equatable {
     /// The machine's name, when the user is one.
     var node: String? {
         let prefix = "system:node:"
-        guard user.hasPrefix(prefix) else { return nil }
-        let name = String(user.dropFirst(prefix.count))
+        guard user.hasBytePrefix(prefix) else { return nil }
+        let name = String(user.dropFirstBytes(prefix.utf8.count))
         return StringFormat.dnsSubdomain.faults(of: name).isEmpty ? name : nil
     }
 

@@ -1,3 +1,5 @@
+import Base
+
 extension Action {
     /// What a request wants to do with a resource that another server has, or nobody: the path
     /// alone tells (`apiserver/pkg/endpoints/request`).
@@ -42,10 +44,10 @@ extension Action {
     /// The one value that a field selector allows a field.
     static func value(of field: String, selectedBy selector: String) -> String? {
         // A comma behind it parts no terms.
-        guard !selector.contains("\\") else { return nil }
-        for term in selector.split(separator: ",") {
-            for mark in [field + "==", field + "="] where term.hasPrefix(mark) {
-                return String(term.dropFirst(mark.count))
+        guard !selector.containsBytes("\\") else { return nil }
+        for term in selector.splitBytes(separator: ",") {
+            for mark in [field + "==", field + "="] where term.hasBytePrefix(mark) {
+                return String(term.dropFirstBytes(mark.utf8.count))
             }
         }
         return nil

@@ -1,4 +1,5 @@
 import APIResources
+import Base
 import Objects
 
 /// What a request wants to do, as authorization sees it (`authorization.k8s.io/v1`
@@ -71,8 +72,8 @@ struct Action: Sendable, Equatable {
     /// Reading one page of a kubelet. Another port of its machine is somebody else's.
     init?(ofKubeletPage request: APIRequest, _ target: RequestTarget) {
         guard case .resource(let target) = target, target.resource == .nodes,
-            let name = target.name, !name.contains(":"),
-            let page = target.proxiedPath?.split(separator: "/").first,
+            let name = target.name, !name.containsBytes(":"),
+            let page = target.proxiedPath?.splitBytes(separator: "/").first,
             let right = Self.kubeletRights[page], [.get, .head].contains(request.method)
         else { return nil }
         self.init(

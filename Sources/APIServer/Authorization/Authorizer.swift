@@ -1,3 +1,4 @@
+import Base
 import Objects
 import Store
 
@@ -68,7 +69,7 @@ struct Authorizer: Sendable {
         if publicPaths.contains(path) { return "system:public-info-viewer" }
         guard !user.isAnonymous else { return nil }
         if path == "/metrics", user.groups.contains(monitoring) { return monitoring }
-        let isDiscovery = discoveryRoots.contains { path == $0 || path.hasPrefix($0 + "/") }
+        let isDiscovery = discoveryRoots.contains { path == $0 || path.hasBytePrefix($0 + "/") }
         return isDiscovery ? "system:discovery" : nil
     }
 

@@ -1,5 +1,6 @@
 import APIResources
 import APISchema
+import Base
 import JSON
 import Objects
 import Store
@@ -18,8 +19,8 @@ struct NodeAuthorizer {
     /// The Node that a user speaks for; nil when it is no machine.
     static func node(of user: UserInfo) -> String? {
         let prefix = "system:node:"
-        guard user.isMachine, user.name.hasPrefix(prefix) else { return nil }
-        let name = String(user.name.dropFirst(prefix.count))
+        guard user.isMachine, user.name.hasBytePrefix(prefix) else { return nil }
+        let name = String(user.name.dropFirstBytes(prefix.utf8.count))
         return name.isEmpty ? nil : name
     }
 

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -33,7 +34,8 @@ struct PolicyRule: Sendable, Hashable {
         guard Self.holds(verbs, action.verb) else { return false }
         if let path = action.path {
             return nonResourceURLs.contains {
-                $0 == path || $0.hasSuffix("*") && path.hasPrefix($0.dropLast())
+                $0.isExactly(path)
+                    || $0.hasByteSuffix("*") && path.hasBytePrefix($0.dropLastBytes())
             }
         }
         return Self.holds(apiGroups, action.group)
@@ -47,7 +49,7 @@ struct PolicyRule: Sendable, Hashable {
     }
 
     static func holds(_ list: [String], _ value: String) -> Bool {
-        list.contains { $0 == value || $0 == "*" }
+        list.contains { $0.isExactly(value) || $0 == "*" }
     }
 
     /// Every single thing that the rule allows, or nil when there are more than `limit`.
@@ -60,7 +62,7 @@ struct PolicyRule: Sendable, Hashable {
             for path in nonResourceURLs { actions.append(Action(verb: verb, path: path)) }
             for group in apiGroups {
                 for resource in resources {
-                    let parts = resource.split(separator: "/", maxSplits: 1).map(String.init)
+                    let parts = resource.splitBytes(separator: "/", maxSplits: 1).map(String.init)
                     for name in names {
                         actions.append(
                             Action(
@@ -107,15 +109,5 @@ extension Action {
     /// `pods`, or `pods/log`.
     var resourcePath: String {
         subresource.isEmpty ? resource : "\(resource)/\(subresource)"
-    }
-}
-
-extension String {
-    /// For `==` the Kelvin sign is a K; nobody gets another's rights by such a spelling.
-    func isExactly(_ other: String) -> Bool {
-        let isEqual = utf8.withContiguousStorageIfAvailable { own in
-            other.utf8.withContiguousStorageIfAvailable { own.elementsEqual($0) }
-        }
-        return isEqual.flatMap { $0 } ?? utf8.elementsEqual(other.utf8)
     }
 }

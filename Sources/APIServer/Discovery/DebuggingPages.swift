@@ -18,7 +18,7 @@ extension APICore {
         }
         let kind: String =
             page.rawValue.prefix(1).uppercased() + page.rawValue.dropFirst()
-        for part in (request.accept.isEmpty ? "*/*" : request.accept).split(separator: ",") {
+        for part in (request.accept.isEmpty ? "*/*" : request.accept).splitBytes(separator: ",") {
             let range = MediaRange(part)
             let version = range.parameters["v"] ?? ""
             switch range.type {

@@ -1,3 +1,5 @@
+import Base
+
 extension APIResponse {
     /// An answer by whose tag a client asks whether its copy is still good; one that is comes to
     /// 304 and no text.
@@ -9,9 +11,9 @@ extension APIResponse {
         _ body: [UInt8], _ tag: String, known: String?, contentType: String = "application/json",
         caching: String? = nil
     ) -> APIResponse {
-        let isKnown = (known ?? "").split(separator: ",").contains { text in
+        let isKnown = (known ?? "").splitBytes(separator: ",").contains { text in
             let text = text.drop { $0 == " " }
-            return (text.hasPrefix("W/") ? text.dropFirst(2) : text) == tag
+            return (text.hasBytePrefix("W/") ? text.dropFirstBytes(2) : text) == tag
         }
         var headers = [Header("ETag", tag), Header("Vary", "Accept")]
         if let caching { headers.insert(Header("Cache-Control", caching), at: 0) }

@@ -1,5 +1,6 @@
 import APIResources
 import APISchema
+import Base
 import JSON
 import Objects
 import Store
@@ -147,7 +148,7 @@ struct FlowIndex: Sendable {
         }
         consider(ofUsers[user.name])
         for (prefix, positions) in ofAccounts
-        where user.name.hasPrefix(prefix) && user.name.utf8.count(where: { $0 == 0x3A }) == 3 {
+        where user.name.hasBytePrefix(prefix) && user.name.utf8.count(where: { $0 == 0x3A }) == 3 {
             consider(positions)
         }
         for group in user.groups { consider(ofGroups[group]) }

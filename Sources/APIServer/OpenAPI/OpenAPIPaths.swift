@@ -1,6 +1,7 @@
 import APIResources
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -173,7 +174,7 @@ struct OpenAPIPaths {
     private var groupName: String {
         let suffix = ".k8s.io"
         let group = resource.group
-        let own = group.dropLast(group.hasSuffix(suffix) ? suffix.count : 0)
+        let own = group.dropLastBytes(group.hasByteSuffix(suffix) ? suffix.utf8.count : 0)
         let parts = own.split { $0 == "." || $0 == "-" }
         return parts.isEmpty ? "Core" : parts.map { String($0).capitalizedFirst }.joined()
     }

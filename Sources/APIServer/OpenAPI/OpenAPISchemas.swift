@@ -1,6 +1,7 @@
 import APIResources
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -253,7 +254,7 @@ extension ResourceDefinition {
 extension Resource {
     /// With what the names of a custom resource's types begin: `com.example.v1.`.
     fileprivate var definitionPrefix: String {
-        group.split(separator: ".").reversed().joined(separator: ".") + ".\(version)."
+        group.splitBytes(separator: ".").reversed().joined(separator: ".") + ".\(version)."
     }
 
     /// The entry of `x-kubernetes-group-version-kind`.

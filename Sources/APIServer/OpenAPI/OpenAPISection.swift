@@ -1,6 +1,7 @@
 import APIResources
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 import Synchronization
@@ -49,7 +50,7 @@ final class OpenAPISection: Sendable {
     }
 
     private static func path(of groupVersion: String) -> String {
-        (groupVersion.contains("/") ? "apis/" : "api/") + groupVersion
+        (groupVersion.containsBytes("/") ? "apis/" : "api/") + groupVersion
     }
 
     func documents() -> [Document] {

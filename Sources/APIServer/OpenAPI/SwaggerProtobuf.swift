@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// A Swagger document as protobuf: the message `openapi.v2.Document` of the gnostic library, which
@@ -112,7 +113,7 @@ package enum SwaggerProtobuf {
             }
             message.add(25, properties)
         }
-        for (name, value) in members(json) where name.hasPrefix("x-") {
+        for (name, value) in members(json) where name.hasBytePrefix("x-") {
             message.add(31, named(name, any(value)))
         }
         return message

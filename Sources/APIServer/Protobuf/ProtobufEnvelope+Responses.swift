@@ -1,6 +1,7 @@
 import APIResources
 import APISchema
 import APITypes
+import Base
 package import JSON
 import Objects
 
@@ -38,7 +39,8 @@ extension ProtobufEnvelope {
         if let type = responseType(apiVersion, kind) {
             return ProtobufEncoder.message { $0.writeFields(of: document, type) }
         }
-        guard kind.hasSuffix("List"), let type = responseType(apiVersion, String(kind.dropLast(4)))
+        guard kind.hasByteSuffix("List"),
+            let type = responseType(apiVersion, String(kind.dropLastBytes(4)))
         else { return nil }
         // This one list has its two fields the other way round.
         let isSwapped: Bool = apiVersion == "meta.k8s.io/v1beta1"

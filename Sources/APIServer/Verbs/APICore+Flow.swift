@@ -32,8 +32,9 @@ extension APICore {
     /// Whether a request asks how this machine is.
     package static func isAboutHealth(_ request: APIRequest) -> Bool {
         let path = request.path
-        return path.hasPrefix("/livez") || path.hasPrefix("/readyz") || path.hasPrefix("/healthz")
-            || path.hasPrefix("/metrics/slis")
+        return path.hasBytePrefix("/livez") || path.hasBytePrefix("/readyz")
+            || path.hasBytePrefix("/healthz")
+            || path.hasBytePrefix("/metrics/slis")
     }
 
     /// Whether a request looks at so many objects that others must not wait for it: a list, or a

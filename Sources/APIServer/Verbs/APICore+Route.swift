@@ -59,8 +59,8 @@ extension APICore {
             return try evaluation.pass(to: remote)
         case .unknownResource:
             throw StatusError.unknownPath
-        case .openAPIv3(let path) where path.hasPrefix("apis/"):
-            guard let remote = registry.remote(String(path.dropFirst(5))) else { fallthrough }
+        case .openAPIv3(let path) where path.hasBytePrefix("apis/"):
+            guard let remote = registry.remote(String(path.dropFirstBytes(5))) else { fallthrough }
             return try evaluation.pass(to: remote)
         default:
             return .respond(try discover(request, target, query))

@@ -250,7 +250,8 @@ package struct APICore: Sendable {
 extension APIRequest {
     /// Whether the path can only be that of a resource, by its beginning.
     fileprivate var isAboutResources: Bool {
-        path.hasPrefix("/api/v1/") || path.hasPrefix("/apis/") && !path.hasPrefix("/apis/auth")
+        path.hasBytePrefix("/api/v1/")
+            || path.hasBytePrefix("/apis/") && !path.hasBytePrefix("/apis/auth")
     }
 
     /// Whether roles can matter: an administrator who acts as himself and asks about nobody else
@@ -259,7 +260,7 @@ extension APIRequest {
         guard case .user(let user) = credential, user.isMaster, impersonation == nil else {
             return true
         }
-        return path.hasPrefix("/apis/authorization.k8s.io/")
+        return path.hasBytePrefix("/apis/authorization.k8s.io/")
     }
 }
 
@@ -267,6 +268,6 @@ extension UserInfo {
     /// The name under which its writes own fields.
     fileprivate var managerName: String {
         if isMachine { return "kubelet" }
-        return name.hasPrefix("system:") ? String(name.dropFirst(7)) : name
+        return name.hasBytePrefix("system:") ? String(name.dropFirstBytes(7)) : name
     }
 }

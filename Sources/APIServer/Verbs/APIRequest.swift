@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// A request as it came from a client, with the transport taken off: the shell has read the whole
@@ -37,6 +38,8 @@ package struct APIRequest: Sendable, Equatable {
     package var reviewedClaims: [UInt8]?
     /// The ETag of the answer that the client has (`If-None-Match`).
     package var knownTag: String?
+    /// For the audit log: the shell serves this path by rules of its own.
+    package var bypassesAuthorizer = false
     /// Whether the path was one below `/watch/`.
     private let isWatchPath: Bool
 
@@ -72,7 +75,7 @@ package struct APIRequest: Sendable, Equatable {
         {
             return text == "true" || text == "1"
         }
-        return ["curl", "Wget", "Mozilla/5.0"].contains(where: userAgent.hasPrefix)
+        return ["curl", "Wget", "Mozilla/5.0"].contains(where: userAgent.hasBytePrefix)
     }
 
     /// Whether changes are asked for. Those of one object are told below `/watch/` alone; beside
@@ -83,13 +86,15 @@ package struct APIRequest: Sendable, Equatable {
 
     /// What `/api/v1/watch/…` and `/apis/GROUP/VERSION/watch/…` watch: the old way to ask for it.
     private static func watched(_ path: String) -> String? {
-        let isGroup = path.hasPrefix("/apis/")
-        guard path.utf8.count > 14, isGroup || path.hasPrefix("/api/v1/watch/") else { return nil }
+        let isGroup = path.hasBytePrefix("/apis/")
+        guard path.utf8.count > 14, isGroup || path.hasBytePrefix("/api/v1/watch/") else {
+            return nil
+        }
         let slashes = path.utf8.indices.lazy.filter { path.utf8[$0] == UInt8(ascii: "/") }
         guard let start = slashes.dropFirst(isGroup ? 3 : 2).first,
-            path[start...].hasPrefix("/watch/")
+            path[start...].hasBytePrefix("/watch/")
         else { return nil }
-        return String(path[..<start]) + path[start...].dropFirst("/watch".count)
+        return String(path[..<start]) + path[start...].dropFirstBytes("/watch".utf8.count)
     }
 }
 

@@ -26,7 +26,7 @@ extension ContinueToken {
         }
         revision = Revision(number)
         begun = json["at"]?.integer.map { WallTime(seconds: $0) }
-        let parts = start.split(separator: "/", maxSplits: 1).map(String.init)
+        let parts = start.splitBytes(separator: "/", maxSplits: 1).map(String.init)
         namespace = parts.count > 1 ? parts[0] : ""
         name = parts.last ?? ""
     }

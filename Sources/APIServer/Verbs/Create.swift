@@ -51,6 +51,7 @@ extension Evaluation {
         var writes = Writes(basedOn: target.definition)
         try checkNamespace(for: target, &writes)
         if let existing = snapshot[target.key] { throw alreadyExists(existing, target) }
+        try admit(\.beforeCreate, &document, replacing: nil, target, &writes)
         target.definition.applyDefaults(&document)
         let isOwned = try askMutators(&document, target, isApplied: isApplied)
         // What the server adds from here on belongs to nobody.

@@ -33,6 +33,8 @@ struct Evaluation: Sendable {
     var decodingWarnings: [String] = []
     /// What admission tells the client besides the answer.
     var admissionWarnings: [String] = []
+    /// Whether the write to a workload came through its `scale` subresource.
+    var isScaling = false
     /// What admission notes for the audit log.
     var auditAnnotations: [AuditAnnotation] = []
 

@@ -57,7 +57,7 @@ struct ObjectFilter: Sendable {
         _ fields: FieldExpression, _ definition: ResourceDefinition
     ) -> ByteSearch? {
         let values = fields.requirements.filter { requirement in
-            requirement.isEqual && !requirement.field.hasPrefix("metadata.")
+            requirement.isEqual && !requirement.field.hasBytePrefix("metadata.")
                 && requirement.value != definition.selectableValue(requirement.field, of: [:])
                 && requirement.value.utf8.allSatisfy { $0.isOfName }
         }.map { Array($0.value.utf8) }
@@ -98,7 +98,7 @@ struct ObjectFilter: Sendable {
         guard !fields.isEmpty else { return true }
         let json: JSON = needsDocument ? document.json : .null
         return fields.requirements.allSatisfy {
-            (definition.selectableValue($0.field, key, json) == $0.value) == $0.isEqual
+            definition.selectableValue($0.field, key, json).isExactly($0.value) == $0.isEqual
         }
     }
 }

@@ -111,7 +111,7 @@ extension PatchBody {
             let unknown = (operation.object ?? [:]).map(\.name)
                 .filter { !operationFields.contains($0) }.map { place + $0 }
             faults += unknown.map { "json patch unknown field \"\($0)\"" }
-            faults += body.duplicates.filter { $0.hasPrefix(place) && !unknown.contains($0) }
+            faults += body.duplicates.filter { $0.hasBytePrefix(place) && !unknown.contains($0) }
                 .map { "json patch duplicate field \"\($0)\"" }
         }
         return faults
@@ -222,7 +222,7 @@ extension Evaluation {
                 return try document.strategicallyMerged(with: changes, schema: schema)
             } catch {
                 // Kubernetes takes no more than a bad form for the client's fault.
-                let isForm = error.message.hasPrefix("invalid patch format")
+                let isForm = error.message.hasBytePrefix("invalid patch format")
                 throw StatusError(isForm ? .badRequest : .unknown, error.message)
             }
         case .apply(let body):

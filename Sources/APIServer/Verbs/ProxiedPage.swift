@@ -1,3 +1,5 @@
+import Base
+
 /// Leads the links of a proxied server back through the proxy, as Kubernetes does
 /// (`k8s.io/apimachinery/pkg/util/proxy`).
 package struct ProxiedLinks {
@@ -14,14 +16,14 @@ package struct ProxiedLinks {
     /// What is within the server stays below the prefix; any other link stays as it is.
     package func rewritten(_ link: String) -> String {
         var path = link[...]
-        for scheme in ["http://", "https://"] where link.hasPrefix(scheme) {
-            let rest = link.dropFirst(scheme.count)
+        for scheme in ["http://", "https://"] where link.hasBytePrefix(scheme) {
+            let rest = link.dropFirstBytes(scheme.utf8.count)
             let authority = rest.prefix { $0 != "/" && $0 != "?" }
             guard authorities.contains(String(authority)) else { return link }
-            path = rest.dropFirst(authority.count)
+            path = rest.dropFirstBytes(authority.utf8.count)
             if path.isEmpty { path = "/" }
         }
-        guard path.hasPrefix("/"), !path.hasPrefix("//"), !path.hasPrefix(prefix) else {
+        guard path.hasBytePrefix("/"), !path.hasBytePrefix("//"), !path.hasBytePrefix(prefix) else {
             return link
         }
         return prefix + path

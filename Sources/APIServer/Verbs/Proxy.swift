@@ -19,6 +19,11 @@ package struct ProxyRequest: Sendable, Equatable {
         package var server: ExtensionServer
         /// Who asks, or whom he acts as.
         package var user: UserInfo
+
+        package init(server: ExtensionServer, user: UserInfo) {
+            self.server = server
+            self.user = user
+        }
     }
 
     package var destination: Destination
@@ -28,6 +33,12 @@ package struct ProxyRequest: Sendable, Equatable {
     package var prefix: String
     /// Set for a request that a server answers which extends the API.
     package var extensionServer: ExtensionServerRequest?
+
+    package init(destination: Destination, path: String, prefix: String) {
+        self.destination = destination
+        self.path = path
+        self.prefix = prefix
+    }
 }
 
 /// `[scheme:]name[:port]`, as the name of a proxied object is written
@@ -38,7 +49,8 @@ struct ProxyName: Equatable {
     var port = ""
 
     init?(_ text: String) {
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+        let parts = text.splitBytes(separator: ":", omittingEmptySubsequences: false).map(
+            String.init)
         switch parts.count {
         case 1: name = parts[0]
         case 2: (name, port) = (parts[0], parts[1])
@@ -69,7 +81,11 @@ extension Evaluation {
         case .services: destination = try service(target, name, onlyPods: true)
         default: destination = try node(target, name)
         }
-        if case .kubelet = destination, path.hasPrefix(Self.containerLogs) {
+        // Else the API would reach the node's own services, and a cloud's metadata server.
+        if case .address(let host, _, _) = destination, IPv4Address(host)?.isGlobalUnicast != true {
+            throw StatusError(.badRequest, "address not allowed")
+        }
+        if case .kubelet = destination, path.hasBytePrefix(Self.containerLogs) {
             return try containerLog(path, request)
         }
         // Links that are relative need the slash; Kubernetes sends the client there, too.
@@ -82,7 +98,7 @@ extension Evaluation {
         return .proxy(
             ProxyRequest(
                 destination: destination, path: path.isEmpty ? "/" : path,
-                prefix: String(request.path.dropLast(path.utf8.count))))
+                prefix: String(request.path.dropLastBytes(path.utf8.count))))
     }
 
     private static let containerLogs = "/containerLogs/"
@@ -91,7 +107,8 @@ extension Evaluation {
     private mutating func containerLog(
         _ path: String, _ request: APIRequest
     ) throws(StatusError) -> APIOutcome {
-        let names = path.dropFirst(Self.containerLogs.count).split(separator: "/").map(String.init)
+        let names = path.dropFirstBytes(Self.containerLogs.utf8.count).splitBytes(separator: "/")
+            .map(String.init)
         guard names.count == 3, let pods = registry[.pods], [.get, .head].contains(request.method)
         else { throw StatusError.unknownPath }
         let target = ResourceTarget(definition: pods, namespace: names[0], name: names[1])
@@ -111,7 +128,6 @@ extension Evaluation {
             port = first?["containerPort"]?.integer.map { Int(clamping: $0) }
                 ?? (name.isTLS ? 443 : 80)
         }
-        guard !address.isEmpty else { throw StatusError(.badRequest, "address not allowed") }
         guard let port, (1...65_535).contains(port) else {
             throw StatusError(.badRequest, "invalid pod request \(quotedText(name.name))")
         }

@@ -1,5 +1,6 @@
 import APIResources
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -90,12 +91,12 @@ extension APIRequest {
     var mediaType: String {
         // What nearly all clients say.
         if contentType == "application/json" { return contentType }
-        return (contentType.split(separator: ";").first ?? "").trimmedSpaces.lowercased()
+        return (contentType.splitBytes(separator: ";").first ?? "").trimmedSpaces.lowercased()
     }
 
     /// The token that a TokenReview asks about; nil when the request is none.
     package var reviewedToken: String? {
-        guard method == .post, path.hasSuffix("/tokenreviews") else { return nil }
+        guard method == .post, path.hasByteSuffix("/tokenreviews") else { return nil }
         return document(.builtIn)?["spec"]?["token"]?.string
     }
 

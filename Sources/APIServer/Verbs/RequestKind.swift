@@ -1,4 +1,5 @@
 package import APIResources
+import Base
 import Objects
 
 /// What metrics tell of a request. There are few kinds, whatever clients send: who names nothing
@@ -123,7 +124,7 @@ package struct RequestKinds: Sendable {
         case .post: return .post
         case .put: return .put
         case .patch:
-            return request.contentType.hasPrefix("application/apply-patch") ? .apply : .patch
+            return request.contentType.hasBytePrefix("application/apply-patch") ? .apply : .patch
         case .delete: return .delete
         case .options, .other: return .other
         }

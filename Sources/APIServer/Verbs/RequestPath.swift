@@ -86,14 +86,14 @@ extension RequestTarget {
     /// who may read escapes and slashes in his own way.
     private static func proxied(_ path: String) -> (base: String, rest: String)? {
         let start = "/api/v1/"
-        guard holdsProxyMark(path), path.hasPrefix(start) else { return nil }
-        let isNamespaced = path.dropFirst(start.count).hasPrefix("namespaces/")
+        guard holdsProxyMark(path), path.hasBytePrefix(start) else { return nil }
+        let isNamespaced = path.dropFirstBytes(start.utf8.count).hasBytePrefix("namespaces/")
         let depth = isNamespaced ? 7 : 5
-        let parts = path.split(
+        let parts = path.splitBytes(
             separator: "/", maxSplits: depth + 1, omittingEmptySubsequences: false)
         guard parts.count > depth, parts[depth] == "proxy" else { return nil }
         let base = parts[...depth].joined(separator: "/")
-        return (base, String(path.dropFirst(base.count)))
+        return (base, String(path.dropFirstBytes(base.utf8.count)))
     }
 
     /// Asked of every path, so it makes nothing.
@@ -197,7 +197,9 @@ extension RequestTarget {
         group: String, version: String, _ rest: ArraySlice<String>, _ registry: ResourceRegistry
     ) -> RequestTarget {
         if let remote = registry.remote("\(group)/\(version)") {
-            return .remote(remote, Array(rest))
+            // That server decodes the path before it splits it, and may resolve dots.
+            let parts = rest.flatMap { $0.splitBytes(separator: "/").map(String.init) }
+            return parts.contains { $0 == "." || $0 == ".." } ? .unknown : .remote(remote, parts)
         }
         return served(group: group, version: version, rest, registry)
             ?? .unknownResource(group: group, version: version, Array(rest))

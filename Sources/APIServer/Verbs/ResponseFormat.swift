@@ -138,7 +138,7 @@ extension ResponseFormat {
         // What nearly all clients say.
         if accept == "application/json" || accept == "*/*" { return }
         if accept == "application/vnd.kubernetes.protobuf,application/json" { return }
-        let ranges = accept.split(separator: ",").map(MediaRange.init)
+        let ranges = accept.splitBytes(separator: ",").map(MediaRange.init)
             .enumerated().sorted {
                 ($1.element.weight, $0.element.cost, $0.offset)
                     < ($0.element.weight, $1.element.cost, $1.offset)
@@ -217,13 +217,13 @@ struct MediaRange {
     fileprivate var cost: Int { type == ProtobufEnvelope.mediaType ? 1 : 0 }
 
     init(_ text: Substring) {
-        for (index, part) in text.split(separator: ";").enumerated() {
+        for (index, part) in text.splitBytes(separator: ";").enumerated() {
             let part = part.trimmedSpaces
             if index == 0 {
                 type = part.lowercased()
                 continue
             }
-            let halves = part.split(separator: "=", maxSplits: 1)
+            let halves = part.splitBytes(separator: "=", maxSplits: 1)
             guard halves.count == 2 else { continue }
             let name = halves[0].trimmedSpaces
             let value = halves[1].trimmedSpaces

@@ -143,6 +143,7 @@ extension Evaluation {
             }
             try askWebhooks(.update, target, changed, replacing: former)
         }
+        isScaling = true
         let planned = try withoutWebhooks { evaluation throws(StatusError) in
             try evaluation.replace(
                 current, old, with: document, plain, warnings: [], isApplied: true)

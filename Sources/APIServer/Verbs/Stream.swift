@@ -42,7 +42,7 @@ extension Evaluation {
                 throw StatusError(.badRequest, "Upgrade request required")
             }
             var ports: [Int] = []
-            for text in query.all("ports").flatMap({ $0.split(separator: ",") }) {
+            for text in query.all("ports").flatMap({ $0.splitBytes(separator: ",") }) {
                 guard let port = Int(text), (1...65_535).contains(port) else {
                     throw StatusError(.badRequest, "invalid port \(quotedText(String(text)))")
                 }
@@ -140,6 +140,9 @@ extension Evaluation {
     }
 
     private func check(_ options: ExecOptions, isExec: Bool) throws(StatusError) {
+        if options.command.contains(where: \.containsNUL) {
+            throw StatusError(.badRequest, "the command must not contain a NUL character")
+        }
         if !options.stdin, !options.stdout, !options.stderr {
             throw StatusError(
                 .badRequest, "you must specify at least 1 of stdin, stdout, stderr")

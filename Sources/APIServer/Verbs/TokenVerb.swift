@@ -132,7 +132,7 @@ extension Evaluation {
             let version = object.text("apiVersion")
             throw StatusError(
                 .badRequest, "cannot bind token to object of type "
-                    + "\(version.contains("/") ? version : "/" + version), Kind=\(kind ?? "")")
+                    + "\(version.containsBytes("/") ? version : "/" + version), Kind=\(kind ?? "")")
         }
         guard
             let document = stored(

@@ -193,9 +193,10 @@ extension Evaluation {
         document["metadata"] = metadata
     }
 
-    /// `namespaces/finalize` changes `spec.finalizers` and nothing else.
+    /// `namespaces/finalize` changes `spec.finalizers`, and for a client the metadata too.
     private func finalized(_ document: JSON, _ old: JSON) -> JSON {
         var result = old
+        if options.isOfClient { result["metadata"] = document["metadata"] }
         result[path: ["spec", "finalizers"]] = document["spec"]?["finalizers"]
         return result
     }

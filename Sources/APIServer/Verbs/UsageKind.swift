@@ -1,6 +1,7 @@
 import APIResources
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -62,7 +63,7 @@ extension UsageKind {
     private static func total(_ resource: String, _ unit: String, _ document: JSON) -> JSON {
         let usages =
             document["usage"].map { [$0] } ?? document.list("containers").compactMap { $0["usage"] }
-        let amounts = usages.map { Int64($0.text(resource).dropLast(unit.count)) ?? 0 }
+        let amounts = usages.map { Int64($0.text(resource).dropLastBytes(unit.utf8.count)) ?? 0 }
         return .string("\(amounts.reduce(0, &+))\(unit)")
     }
 

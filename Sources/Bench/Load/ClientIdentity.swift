@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import NIOSSL
 import PKI
@@ -26,8 +27,8 @@ package struct ClientIdentity: Codable, Sendable {
     }
 
     private static func field(_ name: String, of kubeconfig: String) throws -> String {
-        let line = kubeconfig.split(separator: "\n").first { $0.contains(name + ": ") }
-        guard let text = line?.split(separator: " ").last,
+        let line = kubeconfig.splitBytes(separator: "\n").first { $0.contains(name + ": ") }
+        guard let text = line?.splitBytes(separator: " ").last,
             let data = Data(base64Encoded: String(text))
         else { throw BenchError("the kubeconfig has no \(name)") }
         return String(decoding: data, as: UTF8.self)

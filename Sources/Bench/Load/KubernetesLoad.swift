@@ -1,3 +1,4 @@
+import Base
 package import NIOCore
 
 /// The Kubernetes API's side of a load: objects over HTTP/1.1, one request at a time on each
@@ -29,7 +30,8 @@ package struct KubernetesLoad: LoadProtocol {
         question = "GET \(object) HTTP/1.1\r\n\(host)accept: application/json\r\n\r\n"
         let head =
             "POST \(path) HTTP/1.1\r\n\(host)content-type: application/json\r\ncontent-length: "
-        let body = Self.body(settings.subject, name: "\n").split(separator: "\n").map(String.init)
+        let body = Self.body(settings.subject, name: "\n").splitBytes(separator: "\n").map(
+            String.init)
         creation = (head, body[0], body[1])
     }
 

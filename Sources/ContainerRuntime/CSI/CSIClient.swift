@@ -1,3 +1,4 @@
+import Base
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
 import GRPCProtobuf
@@ -86,7 +87,7 @@ package struct CSIClient: Sendable {
             "GetInfo", to: socket, Self.registration)
         let versions: [String] = info.supportedVersions
         guard info.type == "CSIPlugin",
-            versions.contains(where: { $0.hasPrefix("1.") || $0.hasPrefix("v1.") })
+            versions.contains(where: { $0.hasBytePrefix("1.") || $0.hasBytePrefix("v1.") })
         else {
             throw Kubelet.RuntimeError(
                 .invalidArgument,

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 import JSON
@@ -25,7 +26,8 @@ package struct CSIFiles: Sendable {
         var found: [String: String] = [:]
         var directories: [String] = ["\(root)/plugins_registry"]
         while let directory = directories.popLast() {
-            for name in (try? FileTree.entries(of: directory)) ?? [] where !name.hasPrefix(".") {
+            for name in (try? FileTree.entries(of: directory)) ?? [] where !name.hasBytePrefix(".")
+            {
                 let path: String = "\(directory)/\(name)"
                 var file: stat = stat()
                 guard lstat(path, &file) == 0 else { continue }

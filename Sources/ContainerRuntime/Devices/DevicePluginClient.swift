@@ -1,3 +1,4 @@
+import Base
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
 import Kubelet
@@ -37,7 +38,7 @@ struct DevicePluginClient: Sendable {
         }
         let usesCDI: Bool =
             !response.messages(5).isEmpty
-            || response.map(4).keys.contains { $0.hasPrefix("cdi.k8s.io/") }
+            || response.map(4).keys.contains { $0.hasBytePrefix("cdi.k8s.io/") }
         guard grant.hasCDI || !usesCDI else {
             throw Kubelet.RuntimeError(
                 .other, "CDI needs containerd 1.7; upgrade it, or turn CDI off in the plugin")

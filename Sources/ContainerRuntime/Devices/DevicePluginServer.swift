@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
 import Glibc
@@ -47,9 +48,9 @@ package final class DevicePluginServer: Sendable {
 
     private func register(_ request: WireMessage) throws(RPCError) {
         let (endpoint, resource): (String, String) = (request.text(2), request.text(3))
-        guard request.text(1) == "v1beta1", !endpoint.isEmpty, !endpoint.contains(".."),
-            StringFormat.qualifiedName.faults(of: resource).isEmpty, resource.contains("/"),
-            !resource.contains("kubernetes.io/")
+        guard request.text(1) == "v1beta1", !endpoint.isEmpty, !endpoint.containsBytes(".."),
+            StringFormat.qualifiedName.faults(of: resource).isEmpty, resource.containsBytes("/"),
+            !resource.containsBytes("kubernetes.io/")
         else {
             throw RPCError(
                 code: .invalidArgument,

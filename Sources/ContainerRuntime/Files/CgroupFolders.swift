@@ -1,4 +1,6 @@
+import Base
 import Glibc
+import HostFacts
 import HostSystem
 package import Kubelet
 import Synchronization
@@ -56,7 +58,7 @@ package enum CgroupFolders {
 
     /// The kernel's own files have a dot in their names.
     private static func isGroup(_ name: String) -> Bool {
-        !name.contains(".") || name.hasSuffix(".scope") || name.hasSuffix(".slice")
+        !name.containsBytes(".") || name.hasByteSuffix(".scope") || name.hasByteSuffix(".slice")
     }
 
     @discardableResult
@@ -80,7 +82,7 @@ package enum CgroupFolders {
             return
         }
         let processes = (try? SystemFile.text(of: "\(folder)/cgroup.procs")) ?? ""
-        for line in processes.split(separator: "\n") {
+        for line in processes.splitBytes(separator: "\n") {
             // Zero stands for a process that is not in this PID namespace.
             if let process = pid_t(line), process > 1 { Glibc.kill(process, SIGKILL) }
         }
@@ -114,8 +116,7 @@ package enum CgroupFolders {
     }
 
     private static func parts(of group: String) throws -> [String] {
-        let parts = group.split(separator: "/").map(String.init)
-        guard !parts.isEmpty, !parts.contains("..") else {
+        guard let parts = try? RelativePath(fromRoot: group).components, !parts.isEmpty else {
             throw SystemError("use cgroup \(group)", errno: EINVAL)
         }
         return parts
@@ -203,14 +204,14 @@ package enum CgroupFolders {
 
     private static func mountedHierarchies() throws -> [Hierarchy] {
         let table = try SystemFile.text(of: "/proc/self/mounts")
-        return table.split(separator: "\n").compactMap { line in
-            let fields = line.split(separator: " ")
+        return table.splitBytes(separator: "\n").compactMap { line in
+            let fields = line.splitBytes(separator: " ")
             guard fields.count > 3, fields[2] == "cgroup" || fields[2] == "cgroup2" else {
                 return nil
             }
             return Hierarchy(
                 path: String(fields[1]), isUnified: fields[2] == "cgroup2",
-                controllers: Set(fields[3].split(separator: ",")))
+                controllers: Set(fields[3].splitBytes(separator: ",")))
         }
     }
 }

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 import Kubelet
@@ -15,17 +16,17 @@ struct FileSet {
     private var dataLink: String { "\(path)/..data" }
 
     func install() throws {
-        guard files.allSatisfy({ Self.isInside($0.path) }) else {
+        guard files.allSatisfy(\.path.isForVolumeFile) else {
             throw SystemError("write files of \(path)", errno: EINVAL)
         }
         try PodFiles.makeDirectories(path, mode: 0o777)
         // What a folder in memory has besides stays.
-        try own(path, mode: 0o777 | (PodFiles.status(path).mode & 0o1000))
+        try own(Directory(path: path), mode: 0o777 | (PodFiles.status(path).mode & 0o1000))
         if let present = FileTree.target(of: dataLink), isCurrent(version: "\(path)/\(present)") {
             return try finish(present)
         }
         let version = try makeVersion()
-        let name = String(version.dropFirst(path.count + 1))
+        let name = String(version.dropFirstBytes(path.utf8.count + 1))
         let newLink = "\(path)/..data_new"
         unlink(newLink)
         guard symlink(name, newLink) == 0 else { throw SystemError("link \(newLink)") }
@@ -37,16 +38,9 @@ struct FileSet {
     private func finish(_ version: String) throws {
         try makeEntries()
         for entry in try FileTree.entries(of: path)
-        where entry.hasPrefix("..") && entry != "..data" && entry != version {
+        where entry.hasBytePrefix("..") && entry != "..data" && entry != version {
             try FileTree.remove("\(path)/\(entry)")
         }
-    }
-
-    /// Relative, and without parts that lead elsewhere.
-    private static func isInside(_ path: String) -> Bool {
-        !path.hasPrefix("/") && !path.hasPrefix("..") && !path.isEmpty
-            && path.split(separator: "/", omittingEmptySubsequences: false)
-                .allSatisfy { $0 != ".." && !$0.isEmpty }
     }
 
     private func makeVersion() throws -> String {
@@ -66,35 +60,46 @@ struct FileSet {
     }
 
     private func fill(_ version: String) throws {
-        try own(version, mode: 0o755)
+        let top = try Directory(path: version)
+        try own(top, mode: 0o755)
         for file in files {
-            let target = "\(version)/\(file.path)"
-            var above = version
-            for part in file.path.split(separator: "/").dropLast() {
-                above += "/\(part)"
-                try PodFiles.makeDirectories(above, mode: 0o755)
+            var names = file.path.components.map { FileName($0.utf8) }
+            let last = names.removeLast()
+            var above = top
+            for name in names {
+                guard mkdirat(above.descriptor, name.cString, 0o755) == 0 || errno == EEXIST else {
+                    throw SystemError("create directory \(name) in \(path)")
+                }
+                above = try above.subdirectory(name)
                 try own(above, mode: 0o755)
             }
-            let mode = mode_t(file.mode & 0o777)
-            try PodFiles.write(file.content, to: target, mode: mode)
+            let target = try above.open(last, O_WRONLY | O_CREAT | O_TRUNC, mode: 0o600)
+            defer { close(target) }
+            try PodFiles.write(file.content, to: target, named: "\(version)/\(file.path)")
             try PodFiles.setOwner(target, user: file.user, group: group)
-            // The group of a Pod (fsGroup) may read what only root could.
-            if group != nil { try PodFiles.setMode(target, mode | 0o440) }
+            try PodFiles.setMode(target, mode(of: file))
         }
     }
 
-    private func own(_ folder: String, mode: mode_t) throws {
-        try PodFiles.setOwner(folder, group: group)
-        try PodFiles.setMode(folder, group == nil ? mode : mode | 0o2050)
+    /// The group of a Pod (fsGroup) may read what only root could.
+    private func mode(of file: VolumeFile) -> mode_t {
+        mode_t(file.mode & 0o777) | (group == nil ? 0 : 0o440)
+    }
+
+    private func own(_ folder: Directory, mode: mode_t) throws {
+        try withExtendedLifetime(folder) {
+            try PodFiles.setOwner(folder.descriptor, group: group)
+            try PodFiles.setMode(folder.descriptor, group == nil ? mode : mode | 0o2050)
+        }
     }
 
     /// Links for the first parts of all paths; those of files that are gone go, too.
     private func makeEntries() throws {
-        let wanted = Set(files.compactMap { $0.path.split(separator: "/").first.map(String.init) })
-        for entry in try FileTree.entries(of: path) where !entry.hasPrefix("..") {
-            if !wanted.contains(entry) { try FileTree.remove("\(path)/\(entry)") }
+        let wanted = Set(files.compactMap { $0.path.components.first.map(ExactText.init) })
+        for entry in try FileTree.entries(of: path) where !entry.hasBytePrefix("..") {
+            if !wanted.contains(ExactText(entry)) { try FileTree.remove("\(path)/\(entry)") }
         }
-        for entry in wanted.sorted() {
+        for entry in wanted.sorted().map(\.text) {
             let target = "..data/\(entry)"
             if FileTree.target(of: "\(path)/\(entry)") == target { continue }
             guard symlink(target, "\(path)/\(entry)") == 0 else {
@@ -109,7 +114,7 @@ struct FileSet {
         else { return false }
         return files.allSatisfy { file in
             let path = "\(version)/\(file.path)"
-            let mode = mode_t(file.mode & 0o777) | (group == nil ? 0 : 0o440)
+            let mode = mode(of: file)
             guard let status = try? PodFiles.status(path), status.mode & 0o777 == mode,
                 let content = try? PodFiles.tail(of: path, limit: file.content.count + 1)
             else { return false }

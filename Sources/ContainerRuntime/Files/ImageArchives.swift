@@ -18,7 +18,7 @@ package struct ImageArchives: Sendable {
     /// The files still to be imported, each with what identifies its version.
     package var pending: [(path: String, stamp: String)] {
         let done: [Substring] = ((try? SystemFile.text(of: Self.record)) ?? "")
-            .split(separator: "\n")
+            .splitBytes(separator: "\n")
         let paths: [String] = directories.flatMap { directory in
             ((try? Folder.list(directory)) ?? []).map { "\(directory)/\($0)" }
         }

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 import Objects
@@ -13,7 +14,7 @@ package struct LocalVolumeDirectories: Sendable {
     package func read() throws -> [String] {
         let path: String = "\(dataDirectory)/\(Self.fileName)"
         guard access(path, F_OK) == 0 else { return [LocalProvisioner.root] }
-        return try SystemFile.text(of: path).split(separator: "\n").map(String.init)
+        return try SystemFile.text(of: path).splitBytes(separator: "\n").map(String.init)
     }
 
     /// Adds the directory, and returns all.
@@ -31,7 +32,7 @@ package struct LocalVolumeDirectories: Sendable {
         try FileTree.remove(LocalProvisioner.root)
         for directory in try read() where access(directory, F_OK) == 0 {
             for name in try Folder.list(directory)
-            where name.hasPrefix(LocalProvisioner.volumePrefix) {
+            where name.hasBytePrefix(LocalProvisioner.volumePrefix) {
                 try FileTree.remove("\(directory)/\(name)")
             }
         }

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 
@@ -6,7 +7,7 @@ extension PodFiles {
     /// Unmounts what is mounted below the folder, innermost first, then removes it. Nothing is
     /// removed while a mount is left: it may be somebody's data.
     static func removePodDirectory(_ path: String, logDirectory: String?) throws {
-        try path.split(separator: "/").last.map(KubeletPodDirectory.init)?.remove()
+        try path.splitBytes(separator: "/").last.map(KubeletPodDirectory.init)?.remove()
         try unmount(below: path)
         try FileTree.remove(path)
         guard let logDirectory else { return }
@@ -33,14 +34,14 @@ extension PodFiles {
             let fields = line.split(separator: UInt8(ascii: " "), maxSplits: 5)
             guard fields.count > 4 else { return nil }
             let point = unescaped(fields[4])
-            return point == path || point.hasPrefix(path + "/") ? point : nil
+            return point == path || point.hasBytePrefix(path + "/") ? point : nil
         }
     }
 
     /// The path as the mount table spells it; nil when its parent does not exist. The last
     /// component is not resolved: it may be the mount of an NFS server that is down.
     private static func resolved(_ path: String) throws -> String? {
-        guard let name = path.split(separator: "/").last else { return path }
+        guard let name = path.splitBytes(separator: "/").last else { return path }
         guard let real = realpath(parent(of: String(path[..<name.endIndex])), nil) else {
             if errno == ENOENT { return nil }
             throw SystemError("resolve \(path)")

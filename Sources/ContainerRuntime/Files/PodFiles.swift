@@ -10,10 +10,19 @@ enum PodFiles {
     }
 
     private static func prepare(_ step: PreparationStep) throws {
+        // They are put together from names in objects.
+        for path in step.paths {
+            do throws(RelativePath.Fault) {
+                _ = try RelativePath(fromRoot: path)
+            } catch {
+                throw Kubelet.RuntimeError(
+                    .invalidArgument, "the path \(path.debugDescription) \(error.rawValue)")
+            }
+        }
         switch step {
         case .directory(let path, let mode, let group):
             try makeDirectories(path, mode: mode)
-            try setOwner(path, group: group)
+            try setGroup(path, group)
             // Changing the group clears the bit that hands it on.
             try setMode(path, mode)
         case .memoryDirectory(let path, let sizeLimit, let group):
@@ -79,7 +88,7 @@ enum PodFiles {
         guard access(path, F_OK) != 0 else { return }
         let fresh = path + ".new"
         try makeDirectories(fresh, mode: 0o777)
-        try setOwner(fresh, group: group)
+        try setGroup(fresh, group)
         try setMode(fresh, group == nil ? 0o777 : 0o2777)
         guard rename(fresh, path) == 0 else { throw SystemError("create directory \(path)") }
     }
@@ -116,6 +125,11 @@ enum PodFiles {
         guard file >= 0 else { throw SystemError("write \(path)") }
         defer { close(file) }
         guard fchmod(file, mode) == 0 else { throw SystemError("set the mode of \(path)") }
+        try write(content, to: file, named: path)
+        if isSynced, fsync(file) != 0 { throw SystemError("write \(path)") }
+    }
+
+    static func write(_ content: [UInt8], to file: Int32, named path: String) throws {
         var written = 0
         while written < content.count {
             let count = content[written...].withUnsafeBytes {
@@ -124,7 +138,6 @@ enum PodFiles {
             guard count > 0 else { throw SystemError("write \(path)") }
             written += count
         }
-        if isSynced, fsync(file) != 0 { throw SystemError("write \(path)") }
     }
 
     private static func touch(_ path: String, mode: mode_t) throws {
@@ -138,15 +151,27 @@ enum PodFiles {
         guard chmod(path, mode) == 0 else { throw SystemError("set the mode of \(path)") }
     }
 
-    static func setOwner(_ path: String, user: Int64? = nil, group: Int64?) throws {
+    /// Unlike fchmod(2), this takes a descriptor that only names its file.
+    static func setMode(_ file: Int32, _ mode: mode_t) throws {
+        try setMode("/proc/self/fd/\(file)", mode)
+    }
+
+    private static func setGroup(_ directory: String, _ group: Int64?) throws {
+        guard group != nil else { return }
+        let opened = try Directory(path: directory)
+        try withExtendedLifetime(opened) { try setOwner(opened.descriptor, group: group) }
+    }
+
+    static func setOwner(_ file: Int32, user: Int64? = nil, group: Int64?) throws {
         guard user != nil || group != nil else { return }
         let unchanged = uid_t.max
         guard
             let user = user.map(uid_t.init(exactly:)) ?? unchanged,
             let group = group.map(gid_t.init(exactly:)) ?? unchanged
-        else { throw SystemError("set the owner of \(path)", errno: EINVAL) }
-        guard lchown(path, user, group) == 0 else {
-            throw SystemError("set the owner of \(path)")
+        else { throw SystemError("set the owner of a volume's file", errno: EINVAL) }
+        let emptyPath: Int32 = 0x1000  // AT_EMPTY_PATH
+        guard fchownat(file, "", user, group, emptyPath) == 0 else {
+            throw SystemError("set the owner of a volume's file")
         }
     }
 
@@ -169,7 +194,7 @@ enum PodFiles {
     }
 
     static func parent(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/"), slash > path.startIndex else { return "/" }
+        guard let slash = path.lastByteIndex(of: "/"), slash > path.startIndex else { return "/" }
         return String(path[..<slash])
     }
 

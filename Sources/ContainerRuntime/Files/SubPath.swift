@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 import Kubelet
@@ -9,18 +10,15 @@ import Kubelet
 struct SubPath {
     private let volume: String
     private let makesMissing: Bool
-    /// `O_PATH` (open(2)), which Swift's Glibc leaves out: names a file without opening it.
-    private static let pathOnly: Int32 = 0o10000000
     /// The open folders from the volume's own to the one reached.
-    private var folders: [Int32] = []
+    private var folders: [Directory]
     private var linksLeft = 40
     /// Each is an open file of the daemon, and a Pod's document may name a million.
     private static let foldersMax = 256
 
     /// Binds what the path names to `target`, which holds nothing else afterwards.
-    static func bind(_ path: String, of volume: String, to target: String) throws {
+    static func bind(_ path: RelativePath, of volume: String, to target: String) throws {
         var walk = try SubPath(volume)
-        defer { walk.closeAll() }
         let found = try walk.open(path)
         defer { close(found) }
         var status = stat()
@@ -40,9 +38,8 @@ struct SubPath {
     }
 
     /// The first bytes of a regular file; nothing is made that is missing.
-    static func read(_ path: String, of volume: String, limit: Int) throws -> [UInt8] {
+    static func read(_ path: RelativePath, of volume: String, limit: Int) throws -> [UInt8] {
         var walk = try SubPath(volume, makesMissing: false)
-        defer { walk.closeAll() }
         let found = try walk.open(path)
         defer { close(found) }
         var status = stat()
@@ -62,19 +59,16 @@ struct SubPath {
     private init(_ volume: String, makesMissing: Bool = true) throws {
         self.volume = volume
         self.makesMissing = makesMissing
-        let root = Glibc.open(volume, Self.pathOnly | O_DIRECTORY | O_CLOEXEC)
-        guard root >= 0 else { throw SystemError("open \(volume)") }
-        folders = [root]
+        folders = [try Directory(path: volume)]
     }
 
     /// What the path names; folders that are missing are made with the mode of the one above.
-    private mutating func open(_ path: String) throws -> Int32 {
-        guard !path.hasPrefix("/") else { throw escape(path) }
-        var rest = parts(of: path)
+    private mutating func open(_ path: RelativePath) throws -> Int32 {
+        var rest = path.components.map { FileName($0.utf8) }[...]
         while let part = rest.popFirst() {
-            if part == ".." {
+            if part == .parent {
                 guard folders.count > 1 else { throw escape(path) }
-                close(folders.removeLast())
+                folders.removeLast()
                 continue
             }
             guard folders.count < Self.foldersMax else {
@@ -87,11 +81,10 @@ struct SubPath {
                 throw SystemError("stat \(path)")
             }
             switch status.st_mode & S_IFMT {
-            case S_IFDIR: folders.append(next)
+            case S_IFDIR: folders.append(Directory(descriptor: next))
             case S_IFLNK:
                 defer { close(next) }
-                let target = try target(of: next, in: path)
-                rest = parts(of: target) + rest
+                rest = try target(of: next, in: path) + rest
             default:
                 guard rest.isEmpty else {
                     close(next)
@@ -100,32 +93,29 @@ struct SubPath {
                 return next
             }
         }
-        return dup(folders[folders.count - 1])
+        return try folders[folders.count - 1].open(.current, Directory.pathOnly)
     }
 
-    private func entry(_ name: Substring) throws -> Int32 {
+    private func entry(_ name: FileName) throws -> Int32 {
         let folder = folders[folders.count - 1]
-        let flags = Self.pathOnly | O_NOFOLLOW | O_CLOEXEC
-        let found = openat(folder, String(name), flags)
-        if found >= 0 { return found }
-        guard errno == ENOENT, makesMissing else { throw SystemError("open \(name) in \(volume)") }
-        var above = stat()
-        guard fstat(folder, &above) == 0 else { throw SystemError("stat \(volume)") }
-        guard mkdirat(folder, String(name), above.st_mode & 0o7777) == 0 || errno == EEXIST else {
+        guard makesMissing, try folder.status(of: name) == nil,
+            let above = try folder.status(of: .current)
+        else { return try folder.open(name, Directory.pathOnly) }
+        let mode = above.st_mode & 0o7777
+        guard mkdirat(folder.descriptor, name.cString, mode) == 0 || errno == EEXIST else {
             throw SystemError("create \(name) in \(volume)")
         }
-        let made = openat(folder, String(name), flags)
-        guard made >= 0 else { throw SystemError("open \(name) in \(volume)") }
+        // It must still be a directory, or the mode would go to what a container put in its place.
+        let made = try folder.subdirectory(name)
         // The process' umask has taken bits away; the group comes with the folder above.
-        guard chmod("/proc/self/fd/\(made)", above.st_mode & 0o7777) == 0 else {
-            close(made)
-            throw SystemError("set the mode of \(name) in \(volume)")
-        }
-        return made
+        try PodFiles.setMode(made.descriptor, mode)
+        return try made.open(.current, Directory.pathOnly)
     }
 
     /// A link leads on from the folder it is in; an absolute one would leave the volume.
-    private mutating func target(of link: Int32, in path: String) throws -> String {
+    private mutating func target(
+        of link: Int32, in path: RelativePath
+    ) throws -> ArraySlice<FileName> {
         guard linksLeft > 0 else { throw SystemError("open \(path)", errno: ELOOP) }
         linksLeft -= 1
         var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
@@ -134,20 +124,13 @@ struct SubPath {
             return pointer.map { readlinkat(link, "", $0, bytes.count) } ?? -1
         }
         guard count > 0 else { throw SystemError("read link \(path)") }
-        let target = String(decoding: buffer[..<count], as: UTF8.self)
-        guard !target.hasPrefix("/") else { throw escape(path) }
-        return target
+        let slash = UInt8(ascii: "/")
+        guard buffer[0] != slash else { throw escape(path) }
+        return buffer[..<count].split(separator: slash).map(FileName.init)
+            .filter { $0 != .current }[...]
     }
 
-    private func parts(of path: String) -> ArraySlice<Substring> {
-        path.split(separator: "/").filter { $0 != "." }[...]
-    }
-
-    private func escape(_ path: String) -> SystemError {
+    private func escape(_ path: RelativePath) -> SystemError {
         SystemError("\(path) is outside of volume \(volume)", errno: EINVAL)
-    }
-
-    private func closeAll() {
-        for folder in folders { close(folder) }
     }
 }

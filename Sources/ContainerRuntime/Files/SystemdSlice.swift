@@ -1,3 +1,4 @@
+import Base
 import HostSystem
 import Kubelet
 
@@ -11,7 +12,7 @@ package struct SystemdSlice: Sendable {
 
     package init(cgroup: String) {
         // A dash in a unit's name means nesting.
-        let names: [String] = cgroup.split(separator: "/").map {
+        let names: [String] = cgroup.splitBytes(separator: "/").map {
             String($0.map { $0 == "-" ? "_" : $0 })
         }
         parts = names.indices.map { names[...$0].joined(separator: "-") + ".slice" }

@@ -9,31 +9,27 @@ struct VolumeGroup {
     init(_ group: Int64) { self.group = group }
 
     func take(_ volume: String, onlyOnMismatch: Bool) throws {
-        // A link may name the volume.
-        let path = volume + "/."
-        var found = stat()
-        guard stat(path, &found) == 0 else { throw SystemError("stat \(path)") }
+        let top = try Directory(path: volume)
+        guard let found = try top.status(of: .current) else { return }
         let wanted = mode(of: found)
         if onlyOnMismatch, Int64(found.st_gid) == group, found.st_mode & 0o7777 == wanted { return }
-        // Last of all the folder itself, so that an interrupted walk is seen as a mismatch.
-        try takeEntries(of: path)
-        try take(path, found)
-    }
-
-    private func takeEntries(of folder: String) throws {
-        for name in try FileTree.entries(of: folder) {
-            let path = "\(folder)/\(name)"
-            var found = stat()
-            guard lstat(path, &found) == 0 else { throw SystemError("stat \(path)") }
-            if found.st_mode & S_IFMT == S_IFDIR { try takeEntries(of: path) }
-            try take(path, found)
+        try top.walk { directory, name, _ in
+            try take(name, in: directory)
+            return true
         }
+        // Last of all the folder itself, so that an interrupted walk is seen as a mismatch.
+        try take(.current, in: top)
     }
 
-    private func take(_ path: String, _ found: stat) throws {
-        try PodFiles.setOwner(path, group: group)
+    /// By a descriptor: chmod(2) would follow a link that another Pod has just put in its place.
+    private func take(_ name: FileName, in directory: Directory) throws {
+        let file = try directory.open(name, Directory.pathOnly)
+        defer { close(file) }
+        var found = stat()
+        guard fstat(file, &found) == 0 else { throw SystemError("stat \(name)") }
+        try PodFiles.setOwner(file, group: group)
         guard found.st_mode & S_IFMT != S_IFLNK else { return }
-        try PodFiles.setMode(path, mode(of: found))
+        try PodFiles.setMode(file, mode(of: found))
     }
 
     private func mode(of found: stat) -> mode_t {

@@ -15,7 +15,7 @@ package struct GuardFile: Sendable {
 
     /// The one of the daemon with this data folder.
     package init(dataDirectory: String) {
-        let name = dataDirectory.split(separator: "/").joined(separator: "-")
+        let name = dataDirectory.splitBytes(separator: "/").joined(separator: "-")
         path = "\(Self.folder)/guard-\(name)"
     }
 
@@ -69,7 +69,8 @@ package struct GuardFile: Sendable {
         else { return nil }
         var orders: [Order] = []
         for line in bytes.split(separator: Self.newline) {
-            let words = String(decoding: line, as: UTF8.self).split(separator: " ", maxSplits: 1)
+            let words = String(decoding: line, as: UTF8.self).splitBytes(
+                separator: " ", maxSplits: 1)
             guard words.count == 2, let end = Int64(words[0]) else { return nil }
             orders.append(Order(end: Instant(nanoseconds: end), path: String(words[1])))
         }

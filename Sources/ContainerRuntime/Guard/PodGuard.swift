@@ -25,7 +25,7 @@ package struct PodGuard {
     package var inheritedEnds: [String: Instant] {
         var ends: [String: Instant] = [:]
         for order in file.read() ?? [] {
-            guard let name = order.path.split(separator: "/").last else { continue }
+            guard let name = order.path.splitBytes(separator: "/").last else { continue }
             ends[String(name.trimmingPrefix("pod"))] = order.end
         }
         return ends

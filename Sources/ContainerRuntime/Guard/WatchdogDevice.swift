@@ -41,7 +41,7 @@ package struct WatchdogDevice {
     package static func check(_ path: String) throws(ShellError) {
         guard let real = realpath(path, nil) else { throw .system("open \(path)") }
         defer { free(real) }
-        let name: Substring = String(cString: real).split(separator: "/").last ?? ""
+        let name: Substring = String(cString: real).splitBytes(separator: "/").last ?? ""
         let flag: String = "/sys/class/watchdog/\(name == "watchdog" ? "watchdog0" : name)/nowayout"
         guard (try? SystemFile.text(of: flag)) == "0\n" else {
             throw ShellError(

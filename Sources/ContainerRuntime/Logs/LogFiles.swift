@@ -13,7 +13,7 @@ package struct LogFiles {
     package init(_ path: String) { self.path = path }
 
     private var folder: String { PodFiles.parent(of: path) }
-    private var name: String { path.split(separator: "/").last.map(String.init) ?? "" }
+    private var name: String { path.splitBytes(separator: "/").last.map(String.init) ?? "" }
 
     /// Of the file that is written; nil when there is none.
     package var bytes: Int64? {
@@ -23,7 +23,7 @@ package struct LogFiles {
 
     /// From the oldest to the newest.
     package func setAside() throws -> [String] {
-        try FileTree.entries(of: folder).filter { $0.hasPrefix("\(name).") }
+        try FileTree.entries(of: folder).filter { $0.hasBytePrefix("\(name).") }
             .map { "\(folder)/\($0)" }
     }
 

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 package import Kubelet
@@ -32,7 +33,7 @@ package struct LogLinks {
         for name in try FileTree.entries(of: folder) {
             let link = "\(folder)/\(name)"
             guard let target = FileTree.target(of: link),
-                target == path || target.hasPrefix(path + "/")
+                target == path || target.hasBytePrefix(path + "/")
             else { continue }
             try PodFiles.removeFile(link)
         }

@@ -1,3 +1,4 @@
+import Base
 package import NIOCore
 
 /// Reads the answer to a GET from bytes as they come.
@@ -101,12 +102,12 @@ package struct HTTPAnswerReader {
     }
 
     private mutating func readStatus(_ line: Substring) throws(Malformed) {
-        let words = line.split(separator: " ", maxSplits: 2, omittingEmptySubsequences: true)
-        guard words.count > 1, !line.hasPrefix(" ") else {
+        let words = line.splitBytes(separator: " ", maxSplits: 2, omittingEmptySubsequences: true)
+        guard words.count > 1, !line.hasBytePrefix(" ") else {
             throw Malformed(description: "malformed HTTP response \"\(line)\"")
         }
         version = words[0]
-        guard version.hasPrefix("HTTP/"), version.utf8.count == 8 else {
+        guard version.hasBytePrefix("HTTP/"), version.utf8.count == 8 else {
             throw Malformed(description: "malformed HTTP version \"\(version)\"")
         }
         guard words[1].utf8.count == 3, let code = Int(words[1]), code >= 0 else {
@@ -120,10 +121,10 @@ package struct HTTPAnswerReader {
         guard !line.isEmpty else { return beginBody() }
         // The rest of a header that was folded; none of those that count here is.
         guard line.first != " ", line.first != "\t" else { return }
-        guard let colon = line.firstIndex(of: ":") else {
+        guard let colon = line.firstByteIndex(of: ":") else {
             throw Malformed(description: "malformed MIME header line: \(line)")
         }
-        var value = line[line.index(after: colon)...].drop(while: \.isWhitespace)
+        var value = line[colon...].dropFirstBytes().drop(while: \.isWhitespace)
         while value.last?.isWhitespace == true { value.removeLast() }
         switch line[..<colon].lowercased() {
         case "location": if answer.location == nil { answer.location = String(value) }

@@ -4,6 +4,7 @@ import NIOCore
 package import NIOHTTP1
 import NIOPosix
 import NIOSSL
+package import Objects
 import OutboundHTTP
 
 /// The requests that probes and hooks make from the machine's own network namespace.

@@ -2,6 +2,7 @@ import Base
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
 import Kubelet
+import Objects
 import OutboundHTTP
 
 /// Asks a server for its health by the gRPC health checking protocol (`grpc.health.v1`).
@@ -24,7 +25,7 @@ package enum HealthProbe {
         var options = CallOptions.defaults
         options.timeout = .nanoseconds(timeout.nanoseconds)
         let transport = try HTTP2ClientTransport.Posix(
-            target: host.contains(":")
+            target: host.containsBytes(":")
                 ? .ipv6(address: host, port: Int(port)) : .ipv4(address: host, port: Int(port)),
             transportSecurity: .plaintext)
         let call = options

@@ -1,3 +1,4 @@
+import Base
 package import HostSystem
 
 /// AppArmor 4 has a profile for crun. In a container with `allowPrivilegeEscalation: false`, crun
@@ -28,7 +29,7 @@ package struct CrunAppArmor: Sendable {
         let cgroups: [String] = stackedCgroups
         // A Pod's log directory is named NAMESPACE_NAME_UID.
         return ((try? Folder.list(podLogDirectory)) ?? []).compactMap { directory in
-            let parts: [Substring] = directory.split(separator: "_")
+            let parts: [Substring] = directory.splitBytes(separator: "_")
             guard parts.count == 3, cgroups.contains(where: { $0.contains("pod\(parts[2])") })
             else { return nil }
             return HostProblem(
@@ -40,9 +41,9 @@ package struct CrunAppArmor: Sendable {
     }
 
     private func affects(_ settings: RuntimeSettings) -> Bool {
-        settings.program.hasSuffix("crun")
-            && text("sys/kernel/security/apparmor/profiles").split(separator: "\n").contains {
-                $0.hasPrefix("crun (")
+        settings.program.hasByteSuffix("crun")
+            && text("sys/kernel/security/apparmor/profiles").splitBytes(separator: "\n").contains {
+                $0.hasBytePrefix("crun (")
             }
     }
 

@@ -1,3 +1,4 @@
+import Base
 import HostSystem
 
 /// The disk I/O of a cgroup, by device number and by the names of version 2.
@@ -27,7 +28,9 @@ package struct DiskCounters {
     var byDevicePath: [String: [String: Int64]] {
         values.reduce(into: [:]) { result, device in
             let link: String? = FileTree.target(of: "/sys/dev/block/\(device.key)")
-            if let name = link?.split(separator: "/").last { result["/dev/\(name)"] = device.value }
+            if let name = link?.splitBytes(separator: "/").last {
+                result["/dev/\(name)"] = device.value
+            }
         }
     }
 }

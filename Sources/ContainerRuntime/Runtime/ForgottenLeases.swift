@@ -53,11 +53,12 @@ extension RuntimeClient {
         let held: [WireMessage] =
             try await callContainerd("leases.v1.Leases", "ListResources", request).messages(1)
         let prefix: String = "snapshots/"
-        guard held.count == 1, let resource = held.first, resource.text(2).hasPrefix(prefix) else {
+        guard held.count == 1, let resource = held.first, resource.text(2).hasBytePrefix(prefix)
+        else {
             return nil
         }
         request = WireMessage()
-        request.append(1, String(resource.text(2).dropFirst(prefix.count)))
+        request.append(1, String(resource.text(2).dropFirstBytes(prefix.utf8.count)))
         request.append(2, resource.text(1))
         return try await callContainerd("snapshots.v1.Snapshots", "Stat", request).message(1)
     }

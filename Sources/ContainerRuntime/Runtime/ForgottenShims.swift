@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 
@@ -23,7 +24,7 @@ package struct ForgottenShims: Sendable {
 
     private func isForgotten(_ process: String) -> Bool {
         // A process may end while it is looked at, and then has neither.
-        guard FileTree.target(of: "\(process)/cwd")?.hasSuffix(" (deleted)") == true,
+        guard FileTree.target(of: "\(process)/cwd")?.hasByteSuffix(" (deleted)") == true,
             let text = try? SystemFile.bytes(of: "\(process)/cmdline")
         else { return false }
         let words = text.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }

@@ -1,3 +1,4 @@
+import Base
 import GRPCCore
 import HostSystem
 import Kubelet
@@ -38,8 +39,12 @@ extension RuntimeClient {
 
     /// Linux' numbers; `SIGRTMIN+3` and `SIGRTMAX-3` count from the ends of the real-time signals.
     package static func number(ofSignal name: String) -> UInt64? {
-        if name.hasPrefix("SIGRTMIN") { return realTime(name.dropFirst(8), from: 34, sign: 1) }
-        if name.hasPrefix("SIGRTMAX") { return realTime(name.dropFirst(8), from: 64, sign: -1) }
+        if name.hasBytePrefix("SIGRTMIN") {
+            return realTime(name.dropFirstBytes(8), from: 34, sign: 1)
+        }
+        if name.hasBytePrefix("SIGRTMAX") {
+            return realTime(name.dropFirstBytes(8), from: 64, sign: -1)
+        }
         return names.firstIndex(of: name).map { UInt64($0) + 1 }
     }
 

@@ -1,3 +1,4 @@
+import Base
 import GRPCCore
 package import Kubelet
 import SwiftProtobuf
@@ -42,7 +43,7 @@ extension RuntimeClient {
             return nil
         }
         // Debian's suffix is no part of the version.
-        let version = answer.runtimeVersion.prefix { $0 != "~" }
+        let version = answer.runtimeVersion.prefix(beforeByte: "~")
         return "\(answer.runtimeName)://\(version)"
     }
 }

@@ -42,7 +42,7 @@ extension RuntimeClient {
         let logs: [String] = (try? FileTree.entries(of: logRoot)) ?? []
         for uid in (try? FileTree.entries(of: podRoot)) ?? [] {
             ImageMounts(endpoint: endpoint).removeAll(of: "\(podRoot)/\(uid)")
-            let log: String? = logs.first { $0.hasSuffix("_\(uid)") }.map { "\(logRoot)/\($0)" }
+            let log: String? = logs.first { $0.hasByteSuffix("_\(uid)") }.map { "\(logRoot)/\($0)" }
             try PodFiles.removePodDirectory("\(podRoot)/\(uid)", logDirectory: log)
         }
         try CSIFiles().removeAll()

@@ -1,4 +1,5 @@
 import GRPCCore
+import HostFacts
 import HostSystem
 import Kubelet
 import Objects

@@ -1,6 +1,7 @@
 import Base
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
+import HostFacts
 import HostSystem
 package import Kubelet
 import NIOConcurrencyHelpers
@@ -38,7 +39,7 @@ package final class RuntimeClient: Sendable {
     /// - Parameter endpoint: the path of the runtime's socket; `unix://` before it is allowed.
     package init(endpoint: String, driver: (any BuiltInDriver)? = nil) throws {
         self.driver = driver
-        let path = endpoint.hasPrefix("unix://") ? String(endpoint.dropFirst(7)) : endpoint
+        let path = endpoint.hasBytePrefix("unix://") ? String(endpoint.dropFirstBytes(7)) : endpoint
         self.endpoint = path
         let transport = try HTTP2ClientTransport.Posix(
             target: .unixDomainSocket(path: path, authority: "localhost"),

@@ -81,3 +81,19 @@ extension Kubelet.RuntimeError {
         13: "Internal", 14: "Unavailable", 15: "DataLoss", 16: "Unauthenticated",
     ]
 }
+
+extension SystemError {
+    /// What the kubelet is told of it.
+    var runtimeError: Kubelet.RuntimeError {
+        let code: Kubelet.RuntimeError.Code =
+            switch errno {
+            case ENOENT: .notFound
+            case EEXIST: .alreadyExists
+            case ENOSPC, EDQUOT: .noSpace
+            case EACCES, EPERM, EROFS: .permissionDenied
+            case EINVAL, ENAMETOOLONG, ELOOP, ENOTDIR: .invalidArgument
+            default: .other
+            }
+        return Kubelet.RuntimeError(code, description)
+    }
+}

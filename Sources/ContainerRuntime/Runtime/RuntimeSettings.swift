@@ -1,3 +1,4 @@
+import Base
 import Glibc
 package import HostSystem
 import JSON
@@ -32,7 +33,7 @@ package struct RuntimeSettings: Sendable, Equatable {
         if let binary = options?["BinaryName"]?.string, !binary.isEmpty { program = binary }
         if let runc = json[path: ["containerd", "runtimes", "runc"]],
             runc["options"]?["SystemdCgroup"]?.bool ?? false == usesSystemd,
-            runc["options"]?["BinaryName"]?.string?.hasSuffix("crun") != true
+            runc["options"]?["BinaryName"]?.string?.hasByteSuffix("crun") != true
         {
             runcHandler = "runc"
         }
@@ -69,7 +70,8 @@ package struct RuntimeSettings: Sendable, Equatable {
                     fix: "\(install)mkdir -p \(wanted) && ln -s \(source ?? "/usr/lib/cni")/* "
                         + wanted))
         }
-        if program.hasSuffix("crun"), case let crun = Programs.version(of: program), !crun.isEmpty,
+        if program.hasByteSuffix("crun"), case let crun = Programs.version(of: program),
+            !crun.isEmpty,
             !Self.isSupported(crun: crun, byContainerd: Programs.version(in: version))
         {
             problems.append(

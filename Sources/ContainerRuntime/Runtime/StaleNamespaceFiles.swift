@@ -1,3 +1,4 @@
+import Base
 import Glibc
 import HostSystem
 
@@ -18,7 +19,7 @@ package enum StaleNamespaceFiles {
     /// - Parameter limit: seconds since 1970.
     package static func remove(in directory: String, createdUntil limit: Int) {
         var old: [(path: String, inode: ino_t)] = []
-        for name in (try? FileTree.entries(of: directory)) ?? [] where name.hasPrefix("cni-") {
+        for name in (try? FileTree.entries(of: directory)) ?? [] where name.hasBytePrefix("cni-") {
             let path = "\(directory)/\(name)"
             var file = stat()
             if lstat(path, &file) == 0, file.st_size == 0, file.st_mtim.tv_sec <= limit {

@@ -1,3 +1,4 @@
+import Base
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -9,12 +10,12 @@ package struct StreamingURL: Equatable {
     package var path: String
 
     package init?(_ text: String) {
-        guard let rest = text.dropPrefix("http://"), let slash = rest.firstIndex(of: "/") else {
+        guard let rest = text.dropPrefix("http://"), let slash = rest.firstByteIndex(of: "/") else {
             return nil
         }
         let authority = rest[..<slash]
-        guard let colon = authority.lastIndex(of: ":"),
-            let port = Int(authority[authority.index(after: colon)...]), port > 0, port < 65_536
+        guard let colon = authority.lastByteIndex(of: ":"),
+            let port = Int(authority[colon...].dropFirstBytes()), port > 0, port < 65_536
         else { return nil }
         var host = String(authority[..<colon])
         // The runtime writes the address it was told to listen on.
@@ -27,11 +28,11 @@ package struct StreamingURL: Equatable {
 
 extension String {
     fileprivate func dropPrefix(_ prefix: String) -> Substring? {
-        hasPrefix(prefix) ? dropFirst(prefix.count) : nil
+        hasBytePrefix(prefix) ? dropFirstBytes(prefix.utf8.count) : nil
     }
 
     fileprivate var trimmingBrackets: String {
-        hasPrefix("[") && hasSuffix("]") ? String(dropFirst().dropLast()) : self
+        hasBytePrefix("[") && hasByteSuffix("]") ? String(dropFirstBytes().dropLastBytes()) : self
     }
 }
 
@@ -93,7 +94,7 @@ struct StreamingConnection {
             head.append(byte)
         }
         let status = String(decoding: head.prefix { $0 != 13 }, as: UTF8.self)
-        guard status.hasPrefix("HTTP/1.1 101") else {
+        guard status.hasBytePrefix("HTTP/1.1 101") else {
             let rest = String(decoding: try await reader.rest(max: 1024), as: UTF8.self)
             throw StreamingError(
                 description: "the streaming server responded with \(status): \(rest)")

@@ -15,7 +15,7 @@ package enum APIServiceController: Controller {
         case .customResourceDefinitions:
             let group = CustomResource.names(ofDefinition: key.name).group
             let versions = state.definition(key)?.resource?.servedVersions ?? []
-            let known = state.keys(.apiServices).filter { $0.name.hasSuffix("." + group) }
+            let known = state.keys(.apiServices).filter { $0.name.hasByteSuffix("." + group) }
             return known + versions.map { ObjectKey(.apiServices, name: "\($0).\(group)") }
         case .services:
             return state.apiServices(behind: key)
@@ -65,7 +65,7 @@ package enum APIServiceController: Controller {
 
     /// The APIService of a group version that custom resources have.
     private static func automatic(_ name: String, in state: ClusterState) -> JSON? {
-        let parts = name.split(separator: ".", maxSplits: 1).map(String.init)
+        let parts = name.splitBytes(separator: ".", maxSplits: 1).map(String.init)
         guard parts.count == 2 else { return nil }
         let isServed = state.definitions(inGroup: parts[1]).contains {
             $0.resource?.servedVersions.contains(parts[0]) ?? false

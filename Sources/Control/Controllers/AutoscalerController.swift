@@ -70,7 +70,7 @@ private struct ScaleTarget {
         let kind = reference["kind"]?.string ?? ""
         let name = reference["name"]?.string ?? ""
         guard let resource = state.resource(apiVersion: version, kind: kind) else {
-            let group = version.contains("/") ? version.prefix { $0 != "/" } : ""
+            let group = version.containsBytes("/") ? version.prefix(beforeByte: "/") : ""
             throw Fault(message: "no matches for kind \"\(kind)\" in group \"\(group)\"")
         }
         key = ObjectKey(resource, namespace: autoscaler.key.namespace, name: name)

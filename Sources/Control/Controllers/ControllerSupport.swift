@@ -25,7 +25,7 @@ extension ObjectRecord {
     var clientKey: ObjectKey {
         let resource = key.resource
         guard resource.isCustom,
-            let version = json["apiVersion"]?.string?.split(separator: "/").last
+            let version = json["apiVersion"]?.string?.splitBytes(separator: "/").last
         else { return key }
         return ObjectKey(
             Resource(
@@ -179,7 +179,8 @@ enum IntOrPercent {
     /// What is neither counts as zero.
     static func resolve(_ value: JSON, of whole: Int, roundingUp: Bool = true) -> Int {
         if let number = value.integer { return Int(clamping: max(0, number)) }
-        guard let text = value.string, text.hasSuffix("%"), let percent = Int(text.dropLast()),
+        guard let text = value.string, text.hasByteSuffix("%"),
+            let percent = Int(text.dropLastBytes()),
             (0...1_000_000).contains(percent), (0...1_000_000_000).contains(whole)
         else { return 0 }
         return (whole * percent + (roundingUp ? 99 : 0)) / 100

@@ -38,8 +38,8 @@ package struct CronTimes {
     /// Nil when it is no schedule.
     package init?(_ schedule: String, in zone: ZoneRules = .utc) {
         self.zone = zone
-        if schedule.hasPrefix("@every ") {
-            guard let span = try? GoDuration.parse(String(schedule.dropFirst(7))) else {
+        if schedule.hasBytePrefix("@every ") {
+            guard let span = try? GoDuration.parse(String(schedule.dropFirstBytes(7))) else {
                 return nil
             }
             rule = .every(max(1, span.nanoseconds / 1_000_000_000))
@@ -64,7 +64,7 @@ package struct CronTimes {
 
     /// Whether a field leaves all values open, which `*/2` does not.
     private static func isAny(_ part: Substring) -> Bool {
-        part.split(separator: ",").contains { ["*", "?", "*/1", "?/1"].contains($0) }
+        part.splitBytes(separator: ",").contains { ["*", "?", "*/1", "?/1"].contains($0) }
     }
 
     private static func values(
@@ -80,11 +80,11 @@ package struct CronTimes {
         func add(_ first: Int64, _ last: Int64, _ step: Int64) {
             for value in stride(from: first, through: last, by: Int(step)) { result.insert(value) }
         }
-        for entry in part.split(separator: ",") {
-            let pieces = entry.split(separator: "/")
+        for entry in part.splitBytes(separator: ",") {
+            let pieces = entry.splitBytes(separator: "/")
             let step = pieces.count > 1 ? Int64(pieces[1]) ?? 0 : 1
             guard let range = pieces.first, step > 0 else { return nil }
-            let ends = range.split(separator: "-")
+            let ends = range.splitBytes(separator: "-")
             if range == "*" || range == "?" {
                 add(bounds.lowerBound, bounds.upperBound, step)
             } else if let first = ends.first.flatMap(number), let last = ends.last.flatMap(number) {

@@ -76,7 +76,7 @@ package enum DefinitionController: Controller {
         guard CustomResource.isProtected(group: definition.group),
             let approval = definition.approval
         else { return }
-        let isApproved = !approval.hasPrefix("unapproved")
+        let isApproved = !approval.hasBytePrefix("unapproved")
         conditions.set(
             "KubernetesAPIApprovalPolicyConformant", isApproved ? "True" : "False",
             reason: isApproved ? "ApprovedAnnotation" : "UnapprovedAnnotation",

@@ -91,7 +91,7 @@ extension DeploymentController {
     private static func history(of set: RolloutSet) -> String {
         let earlier = set.annotations[DeploymentAnnotation.revisionHistory] ?? ""
         let last = String(set.revision)
-        var revisions = earlier.split(separator: ",")[...]
+        var revisions = earlier.splitBytes(separator: ",")[...]
         var length = earlier.utf8.count + 1 + last.utf8.count
         while length > historyLengthMax, let first = revisions.popFirst() {
             length -= first.utf8.count + 1

@@ -1,3 +1,4 @@
+import Base
 import JSON
 package import Objects
 
@@ -176,7 +177,7 @@ package enum EndpointMirrorController: Controller {
     }
 
     private static func isIPv6(_ endpoint: JSON) -> Bool {
-        endpoint["addresses"]?[0]?.string?.contains(":") ?? false
+        endpoint["addresses"]?[0]?.string?.containsBytes(":") ?? false
     }
 
     private static func ports(of subset: JSON) -> [JSON] {

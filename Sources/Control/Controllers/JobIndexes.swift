@@ -1,3 +1,5 @@
+import Base
+
 /// Numbers as a Job's status writes them: `1,3-5`. A few letters can name two thousand million of
 /// them, and anybody may write a status, so no more than the runs is kept.
 struct JobIndexes {
@@ -7,8 +9,8 @@ struct JobIndexes {
     /// What is no number below `bound` is passed over.
     init(_ text: String, below bound: Int) {
         self.init(
-            text.split(separator: ",").compactMap { part in
-                let ends = part.split(separator: "-").compactMap { Int($0) }
+            text.splitBytes(separator: ",").compactMap { part in
+                let ends = part.splitBytes(separator: "-").compactMap { Int($0) }
                 guard let first = ends.first, let last = ends.last, first >= 0, first < bound,
                     first <= last
                 else { return nil }

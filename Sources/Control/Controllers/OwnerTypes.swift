@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// The types of objects, by what references to owners say of them.
@@ -41,7 +42,7 @@ extension ClusterState {
 
     /// Nil for a type that nobody serves.
     func resource(apiVersion: String, kind: String) -> Resource? {
-        let parts = apiVersion.split(separator: "/")
+        let parts = apiVersion.splitBytes(separator: "/")
         let group = parts.count > 1 ? parts[0] : ""
         return OwnerTypes.builtIn(group: group, kind: kind)
             ?? definitions(inGroup: String(group)).lazy.compactMap(\.resource).first {

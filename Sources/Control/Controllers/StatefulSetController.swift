@@ -55,8 +55,8 @@ struct StatefulMember {
 
     /// The number of a Pod's name, such as 2 of `web-2`.
     static func ordinal(of name: String, in set: String) -> Int? {
-        guard name.hasPrefix(set + "-") else { return nil }
-        let digits = name.dropFirst(set.utf8.count + 1)
+        guard name.hasBytePrefix(set + "-") else { return nil }
+        let digits = name.dropFirstBytes(set.utf8.count + 1)
         guard let number = Int(digits), number >= 0, String(number) == digits else { return nil }
         return number
     }

@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// How much of what a Pod would have to pull is on each Node (`ImageLocality`). An image that few
@@ -33,11 +34,11 @@ enum ImageRules {
 
     /// With its tag, as written and as the runtime completes it.
     private static func names(of image: String) -> [String] {
-        let last = image.split(separator: "/", omittingEmptySubsequences: false).last ?? ""
-        let tagged = last.contains(":") || image.contains("@") ? image : "\(image):latest"
-        let first = tagged.prefix { $0 != "/" }
+        let last = image.splitBytes(separator: "/", omittingEmptySubsequences: false).last ?? ""
+        let tagged = last.containsBytes(":") || image.containsBytes("@") ? image : "\(image):latest"
+        let first = tagged.prefix(beforeByte: "/")
         guard first.count < tagged.count else { return [tagged, "docker.io/library/\(tagged)"] }
-        let isHost = first.contains(".") || first.contains(":") || first == "localhost"
+        let isHost = first.containsBytes(".") || first.containsBytes(":") || first == "localhost"
         return isHost ? [tagged] : [tagged, "docker.io/\(tagged)"]
     }
 }

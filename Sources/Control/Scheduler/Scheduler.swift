@@ -52,7 +52,7 @@ package enum Scheduler: Controller {
 
     /// The Pod that an Event was about which is gone: if it waits still, it is told again why.
     private static func waitingPod(of event: ObjectKey, in state: ClusterState) -> [ObjectKey] {
-        guard let end = event.name.lastIndex(of: ".") else { return [] }
+        guard let end = event.name.lastByteIndex(of: ".") else { return [] }
         let pod = ObjectKey(
             .pods, namespace: event.namespace, name: String(event.name[..<end]))
         return state.isWaiting(pod) ? [pod] : []

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -160,7 +161,7 @@ struct VolumeRecord {
         guard homes.contains(where: { $0 != nil }) else { return true }
         return zip(places(record.labels), homes).allSatisfy { allowed, home in
             guard let allowed else { return true }
-            return allowed.split(separator: "__").contains { $0 == home ?? "" }
+            return allowed.splitBytes(separator: "__").contains { $0 == home ?? "" }
         }
     }
 

@@ -54,7 +54,7 @@ package enum VolumeController: Controller {
         case "Recycle": return "No recycler plugin found for the volume!"
         case "Delete" where maker.isEmpty && volume.record.spec["csi"] == nil:
             if let path = volume.record.spec["hostPath"]?["path"]?.string,
-                !path.hasPrefix("/tmp/")
+                !path.hasBytePrefix("/tmp/")
             {
                 return "host_path deleter only supports /tmp/.+ but received provided \(path)"
             }

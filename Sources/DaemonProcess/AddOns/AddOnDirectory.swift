@@ -1,4 +1,5 @@
 package import AddOns
+import Base
 import Glibc
 import HostSystem
 import YAML
@@ -45,7 +46,7 @@ package struct AddOnDirectory: Sendable {
         var totalBytes: Int = 0
         skipped = []
         for name in try FileTree.entries(of: path) where !StaticManifests.isHiddenOrBackup(name) {
-            guard [".yaml", ".yml", ".json"].contains(where: name.lowercased().hasSuffix) else {
+            guard [".yaml", ".yml", ".json"].contains(where: name.lowercased().hasByteSuffix) else {
                 skipped.append("\(path)/\(name): skipped: add-ons are .yaml, .yml or .json files")
                 continue
             }
@@ -108,7 +109,7 @@ package struct AddOnDirectory: Sendable {
             manifests = try ManifestReader.manifests(in: text)
         } catch {
             // An unquoted password that begins with an asterisk is read as the name of an anchor.
-            guard error.reason.hasPrefix("unknown anchor") else {
+            guard error.reason.hasBytePrefix("unknown anchor") else {
                 return .rejected(error.description(in: origin))
             }
             return .rejected("\(origin):\(error.line ?? 1): unknown anchor; quote the value")

@@ -121,14 +121,14 @@ package final class AuditLog: Sendable {
     private func removeOld(_ now: WallTime) throws(ShellError) {
         let (name, ending) = parts
         let old = try Folder.list(folder).filter {
-            $0.hasPrefix("\(name)-") && $0.hasSuffix(ending)
+            $0.hasBytePrefix("\(name)-") && $0.hasByteSuffix(ending)
                 && $0.utf8.count == name.utf8.count + 1 + 23 + ending.utf8.count
         }
         var doomed: [String] = []
         if settings.maxBackups > 0 { doomed += old.dropLast(settings.maxBackups) }
         if settings.maxAgeDays > 0 {
             let limit = Self.stamp(now + .seconds(-86_400 * Int64(settings.maxAgeDays)))
-            doomed += old.filter { $0.dropFirst(name.count + 1).prefix(23) < limit }
+            doomed += old.filter { $0.dropFirstBytes(name.utf8.count + 1).prefix(23) < limit }
         }
         for file in doomed { try Folder.remove("\(folder)/\(file)") }
     }
@@ -137,14 +137,16 @@ package final class AuditLog: Sendable {
 
     private var folder: String {
         let path = settings.logPath
-        guard let slash = path.lastIndex(of: "/") else { return "." }
+        guard let slash = path.lastByteIndex(of: "/") else { return "." }
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
     /// `audit` and `.log`.
     private var parts: (name: String, ending: String) {
-        let file = settings.logPath.split(separator: "/").last.map(String.init) ?? ""
-        guard let dot = file.lastIndex(of: "."), dot != file.startIndex else { return (file, "") }
+        let file = settings.logPath.splitBytes(separator: "/").last.map(String.init) ?? ""
+        guard let dot = file.lastByteIndex(of: "."), dot != file.startIndex else {
+            return (file, "")
+        }
         return (String(file[..<dot]), String(file[dot...]))
     }
 }

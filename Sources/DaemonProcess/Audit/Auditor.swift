@@ -73,7 +73,7 @@ package struct Auditor: Sendable {
     /// The client, behind the proxies that say whom they speak for.
     private static func sourceIPs(of http: HTTPRequest, _ exchange: HTTPExchange) -> [String] {
         var addresses = http.head.headers["x-forwarded-for"]
-            .flatMap { $0.split(separator: ",") }
+            .flatMap { $0.splitBytes(separator: ",") }
             .map { $0.trimmingCharacters(in: .whitespaces) }
         if let real = http.header("x-real-ip"), !addresses.contains(real) {
             addresses.append(real)
@@ -87,7 +87,7 @@ package struct Auditor: Sendable {
 
     /// How the client tried to prove who it is, as Kubernetes names the ways.
     private static func attempted(_ http: HTTPRequest) -> [String] {
-        let scheme = http.header("authorization")?.split(separator: " ").first?.lowercased()
+        let scheme = http.header("authorization")?.splitBytes(separator: " ").first?.lowercased()
         var ways: [String] = []
         if let scheme, ["basic", "bearer"].contains(scheme) { ways.append(scheme) }
         switch http.connection {

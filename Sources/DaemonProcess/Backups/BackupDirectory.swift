@@ -31,9 +31,9 @@ package struct BackupDirectory: Sendable {
     package static func entries(in path: String) throws -> [Entry] {
         guard access(path, F_OK) == 0 || errno != ENOENT else { return [] }
         return try Folder.list(path).compactMap { name -> Entry? in
-            let parts: [Substring] = name.split(separator: "_")
+            let parts: [Substring] = name.splitBytes(separator: "_")
             var status: stat = stat()
-            guard name.hasSuffix(".snapshot"), parts.count == 4, let number = Int32(parts[2]),
+            guard name.hasByteSuffix(".snapshot"), parts.count == 4, let number = Int32(parts[2]),
                 stat("\(path)/\(name)", &status) == 0
             else { return nil }
             return Entry(

@@ -1,3 +1,4 @@
+import Base
 import HostSystem
 package import JSON
 import Kubelet
@@ -80,14 +81,17 @@ package struct StaticManifests {
 
     /// A number or date may follow the extension: `.save.1`, `.bak-20260131`.
     static func isHiddenOrBackup(_ name: String) -> Bool {
-        if name.hasPrefix(".") || name.hasSuffix("~") || name.hasSuffix("#") { return true }
-        let extensions: ArraySlice<Substring> = name.lowercased().split(separator: ".").dropFirst()
+        if name.hasBytePrefix(".") || name.hasByteSuffix("~") || name.hasByteSuffix("#") {
+            return true
+        }
+        let extensions: ArraySlice<Substring> = name.lowercased().splitBytes(separator: ".")
+            .dropFirst()
         let last: Substring? = extensions.last { $0.first?.isLetter == true }
         return backupExtensions.contains(last?.prefix(while: \.isLetter) ?? "")
     }
 
     /// `web.yaml.txt` or `web.yaml.2` runs, but yields to `web.yaml`.
     private static func mayBeCopy(_ name: String) -> Bool {
-        [".yaml", ".yml", ".json"].contains { name.contains($0) && !name.hasSuffix($0) }
+        [".yaml", ".yml", ".json"].contains { name.contains($0) && !name.hasByteSuffix($0) }
     }
 }

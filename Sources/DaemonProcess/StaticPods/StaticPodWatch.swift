@@ -5,6 +5,7 @@ import HostSystem
 import Kubelet
 import Logging
 import NodeConfiguration
+import Objects
 import OutboundHTTP
 
 /// Reads the manifests of static Pods again and again, and tells the kubelet when they changed.

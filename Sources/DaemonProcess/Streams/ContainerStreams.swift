@@ -38,7 +38,7 @@ struct ContainerStreams: Sendable {
         case .address(let proxied, let host, let port, let isTLS):
             HTTPProxy(
                 proxied: proxied, host: host, port: port, isTLS: isTLS, frontProxy: frontProxy
-            ).open(for: client)
+            ).open(client.request, client.exchange)
         case .local(let stream, let containerID, let logPath, let sandboxID):
             switch stream.kind {
             case .log(let options):

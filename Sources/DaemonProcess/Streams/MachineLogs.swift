@@ -31,7 +31,7 @@ package struct MachineLogs: Sendable {
         let base = URL(fileURLWithPath: root).resolvingSymlinksInPath().path
         let place = URL(fileURLWithPath: root + "/" + decoded).resolvingSymlinksInPath().path
         // Neither dots nor links lead out.
-        guard place == base || place.hasPrefix(base + "/") else { return .nothing }
+        guard place == base || place.hasBytePrefix(base + "/") else { return .nothing }
         var isFolder: ObjCBool = false
         guard FileManager.default.fileExists(atPath: place, isDirectory: &isFolder) else {
             return .nothing
@@ -40,7 +40,7 @@ package struct MachineLogs: Sendable {
             let type = try? FileManager.default.attributesOfItem(atPath: place)[.type]
             return type as? FileAttributeType == .typeRegular ? .file(path: place) : .nothing
         }
-        return path.hasSuffix("/") ? .page(page(of: place)) : .slashIsMissing
+        return path.hasByteSuffix("/") ? .page(page(of: place)) : .slashIsMissing
     }
 
     private func page(of folder: String) -> String {
@@ -88,7 +88,7 @@ extension ContainerStreams {
                 code: 404, headers: [("content-type", "text/plain; charset=utf-8")],
                 body: Array("404 page not found\n".utf8))
         case .slashIsMissing:
-            let name = path.split(separator: "/").last ?? ""
+            let name = path.splitBytes(separator: "/").last ?? ""
             exchange.respond(code: 301, headers: [("location", "\(name)/")], body: [])
         case .page(let text):
             exchange.respond(

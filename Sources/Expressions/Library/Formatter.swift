@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// `"%d of %s".format([1, name])`, in the words and the numbers of American English, which
@@ -218,13 +219,13 @@ extension Double {
     fileprivate func local(decimals: Int) -> String {
         if let nameOfNone { return nameOfNone }
         let text = fixed(decimals: decimals)
-        let digits = text.prefix { $0 != "." }.drop { $0 == "-" }
+        let digits = text.prefix(beforeByte: ".").drop { $0 == "-" }
         var grouped = self < 0 ? "-" : ""
         for (position, digit) in digits.enumerated() {
             if position > 0, (digits.count - position).isMultiple(of: 3) { grouped += "," }
             grouped.append(digit)
         }
-        return grouped + text.drop { $0 != "." }
+        return grouped + text.suffix(fromByte: ".")
     }
 
     /// `3.140000 × 10⁰⁰` with narrow spaces. cel-go takes a precision for a width, so there are

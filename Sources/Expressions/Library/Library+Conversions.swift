@@ -110,8 +110,8 @@ extension Double {
     /// The fewest digits that tell a finite number from all others, and where its point stands: the
     /// number is 0.digits × 10^point. Zero has none.
     var decimal: (digits: String, point: Int) {
-        let parts = String(describing: magnitude).split(separator: "e")
-        let decimals = parts[0].split(separator: ".")
+        let parts = String(describing: magnitude).splitBytes(separator: "e")
+        let decimals = parts[0].splitBytes(separator: ".")
         let fraction = decimals.count > 1 && decimals[1] != "0" ? decimals[1] : ""
         var point = decimals[0].count + (parts.count > 1 ? Int(parts[1]) ?? 0 : 0)
         var digits = decimals[0] + fraction

@@ -76,9 +76,9 @@ private struct Calendar {
     }
 
     private static func offset(ofClock zone: String) -> Int64? {
-        let isNegative = zone.hasPrefix("-")
+        let isNegative = zone.hasBytePrefix("-")
         let clock = zone.drop { $0 == "-" || $0 == "+" }
-        let parts = clock.split(separator: ":", omittingEmptySubsequences: false)
+        let parts = clock.splitBytes(separator: ":", omittingEmptySubsequences: false)
         guard parts.count == 2, let hours = UInt8(parts[0]), let minutes = UInt8(parts[1]),
             hours < 24, minutes < 60
         else { return nil }

@@ -1,3 +1,5 @@
+import Base
+
 /// An expression that was read: its names are resolved, its macros are loops.
 indirect enum Syntax: Sendable {
     case literal(ExpressionValue)
@@ -106,7 +108,7 @@ struct FieldName: Sendable {
     }
 
     private static func unescape(_ text: String) -> String? {
-        var parts = text.split(separator: "__", omittingEmptySubsequences: false)[...]
+        var parts = text.splitBytes(separator: "__", omittingEmptySubsequences: false)[...]
         guard parts.count >= 3 else { return nil }
         if parts.count == 3, parts[0].isEmpty, parts[2].isEmpty, reserved.contains(String(parts[1]))
         {

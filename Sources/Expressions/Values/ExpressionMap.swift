@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// A map of an expression: made by it, or an object of a document whose members are read when
@@ -10,6 +11,16 @@ package struct ExpressionMap: Sendable {
         /// Beyond the range of `int`.
         case uint(UInt64)
         case string(String)
+
+        static func == (left: Key, right: Key) -> Bool {
+            switch (left, right) {
+            case (.bool(let left), .bool(let right)): left == right
+            case (.int(let left), .int(let right)): left == right
+            case (.uint(let left), .uint(let right)): left == right
+            case (.string(let left), .string(let right)): left.isExactly(right)
+            default: false
+            }
+        }
 
         /// Nil for a value that can be no key.
         init?(_ value: ExpressionValue) {

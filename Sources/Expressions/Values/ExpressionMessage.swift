@@ -1,3 +1,5 @@
+import Base
+
 /// A type of messages that an expression may make, such as `Patch{path: "/a", value: 1}`.
 package struct MessageType: Sendable {
     let name: String
@@ -12,7 +14,7 @@ package struct MessageType: Sendable {
 
     /// Whether messages of that type are made as this one says.
     func covers(_ name: String) -> Bool {
-        name == self.name || fields == nil && name.hasPrefix(self.name + ".")
+        name == self.name || fields == nil && name.hasBytePrefix(self.name + ".")
     }
 }
 

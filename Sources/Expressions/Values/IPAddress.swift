@@ -29,8 +29,10 @@ package struct IPAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// The eight groups of an IPv6 address (RFC 4291 §2.2).
     private static func groups(of text: String) -> [UInt16]? {
-        let halves = text.split(separator: "::", omittingEmptySubsequences: false)
-        guard text.contains(":"), halves.count <= 2, !text.contains(":::") else { return nil }
+        let halves = text.splitBytes(separator: "::", omittingEmptySubsequences: false)
+        guard text.containsBytes(":"), halves.count <= 2, !text.containsBytes(":::") else {
+            return nil
+        }
         var groups: [[UInt16]] = []
         for (position, half) in halves.enumerated() {
             guard let part = Self.groups(in: half, isLast: position == halves.count - 1) else {
@@ -47,7 +49,7 @@ package struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     /// The last one may end with an IPv4 address.
     private static func groups(in text: Substring, isLast: Bool) -> [UInt16]? {
         guard !text.isEmpty else { return [] }
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: ":", omittingEmptySubsequences: false)
         var groups: [UInt16] = []
         for (position, part) in parts.enumerated() {
             if isLast, position == parts.count - 1, let address = IPv4Address(String(part)) {
@@ -86,7 +88,7 @@ package struct IPRange: Hashable, Sendable, CustomStringConvertible {
     let prefix: Int
 
     init?(_ text: String) {
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: "/", omittingEmptySubsequences: false)
         guard parts.count == 2, let address = IPAddress(String(parts[0])),
             let prefix = Int(parts[1]), String(prefix) == parts[1],
             (0...address.bits).contains(prefix)

@@ -74,7 +74,8 @@ package enum NamedFormat: String, CaseIterable, Sendable {
     }
 
     private static func faults(ofQualifiedName text: String) -> [String] {
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+        let parts = text.splitBytes(separator: "/", omittingEmptySubsequences: false).map(
+            String.init)
         let name = parts.count > 2 ? "" : parts[parts.count - 1]
         var faults = faults(
             name, max: 63, isRight: isName(name),
@@ -98,7 +99,7 @@ package enum NamedFormat: String, CaseIterable, Sendable {
 
     /// A prefix may end with what stands inside a name only.
     private static func completed(_ text: String) -> String {
-        text.utf8.count > 1 && text.hasSuffix("-") ? text.dropLast(2) + "a" : text
+        text.utf8.count > 1 && text.hasByteSuffix("-") ? text.dropLastBytes(2) + "a" : text
     }
 
     private static func isLabel(_ text: Substring) -> Bool {
@@ -108,7 +109,7 @@ package enum NamedFormat: String, CaseIterable, Sendable {
     }
 
     private static func isSubdomain(_ text: String) -> Bool {
-        text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(isLabel)
+        text.splitBytes(separator: ".", omittingEmptySubsequences: false).allSatisfy(isLabel)
     }
 
     private static func isName(_ text: String) -> Bool {

@@ -1,3 +1,5 @@
+import Base
+
 /// A version as semver.org defines it. What was built of it is read and forgotten, because it
 /// matters to no comparison (§10).
 package struct SemanticVersion: Hashable, Sendable {
@@ -13,10 +15,10 @@ package struct SemanticVersion: Hashable, Sendable {
     /// - Parameter isTolerant: allows a `v` in front, zeros in front and fewer than three numbers.
     init?(_ text: String, isTolerant: Bool = false) {
         guard let text = isTolerant ? Self.normalized(text) : text else { return nil }
-        let parts = text.split(separator: "+", maxSplits: 1, omittingEmptySubsequences: false)
-        let version = parts[0].split(
+        let parts = text.splitBytes(separator: "+", maxSplits: 1, omittingEmptySubsequences: false)
+        let version = parts[0].splitBytes(
             separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
-        let numbers = version[0].split(separator: ".", omittingEmptySubsequences: false)
+        let numbers = version[0].splitBytes(separator: ".", omittingEmptySubsequences: false)
             .compactMap(Self.number)
         let dots = version[0].count { $0 == "." }
         guard numbers.count == 3, dots == 2 else { return nil }
@@ -37,7 +39,7 @@ package struct SemanticVersion: Hashable, Sendable {
     }
 
     private static func words(_ text: Substring) -> [Substring] {
-        text.split(separator: ".", omittingEmptySubsequences: false)
+        text.splitBytes(separator: ".", omittingEmptySubsequences: false)
     }
 
     private static func isWord(_ text: Substring) -> Bool {
@@ -54,8 +56,8 @@ package struct SemanticVersion: Hashable, Sendable {
     }
 
     private static func normalized(_ text: String) -> String? {
-        let text = text.hasPrefix("v") ? text.dropFirst() : text[...]
-        var parts = text.split(separator: ".", maxSplits: 2, omittingEmptySubsequences: false)
+        let text = text.hasBytePrefix("v") ? text.dropFirstBytes() : text[...]
+        var parts = text.splitBytes(separator: ".", maxSplits: 2, omittingEmptySubsequences: false)
             .map { part in
                 let rest = part.drop { $0 == "0" }
                 let isShort = part.isEmpty || rest.first.map { $0.isASCII && $0.isNumber } ?? false

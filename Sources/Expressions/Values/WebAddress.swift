@@ -1,3 +1,5 @@
+import Base
+
 /// A URL of an expression: an absolute one, or an absolute path, as Go's `net/url` reads them.
 package struct WebAddress: Hashable, Sendable {
     private let text: String
@@ -10,7 +12,7 @@ package struct WebAddress: Hashable, Sendable {
 
     init?(_ text: String) {
         guard Self.isValid(text) else { return nil }
-        let parts = text.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.dropFirst().allSatisfy({ Self.unescaped($0) != nil }) else { return nil }
         self.init(parts[0], isRequest: false)
     }
@@ -28,22 +30,22 @@ package struct WebAddress: Hashable, Sendable {
             return
         }
         var rest = text
-        if !text.hasPrefix("/") {
-            guard let colon = text.firstIndex(of: ":"), Self.isScheme(text[..<colon]) else {
+        if !text.hasBytePrefix("/") {
+            guard let colon = text.firstByteIndex(of: ":"), Self.isScheme(text[..<colon]) else {
                 return nil
             }
             scheme = text[..<colon].lowercased()
-            rest = text[colon...].dropFirst()
+            rest = text[colon...].dropFirstBytes()
         }
-        if let mark = rest.firstIndex(of: "?") {
-            query = String(rest[mark...].dropFirst())
+        if let mark = rest.firstByteIndex(of: "?") {
+            query = String(rest[mark...].dropFirstBytes())
             rest = rest[..<mark]
         }
         // Such as `mailto:root@example.com`, which has neither host nor path.
-        guard rest.hasPrefix("/") else { return }
-        let mayHaveHost = !scheme.isEmpty || !isRequest && !rest.hasPrefix("///")
-        if mayHaveHost, rest.hasPrefix("//") {
-            let authority = rest.dropFirst(2).prefix { $0 != "/" }
+        guard rest.hasBytePrefix("/") else { return }
+        let mayHaveHost = !scheme.isEmpty || !isRequest && !rest.hasBytePrefix("///")
+        if mayHaveHost, rest.hasBytePrefix("//") {
+            let authority = rest.dropFirstBytes(2).prefix(beforeByte: "/")
             rest = rest[authority.endIndex...]
             guard let host = Self.host(of: authority, scheme: scheme) else { return nil }
             self.host = host
@@ -64,43 +66,43 @@ package struct WebAddress: Hashable, Sendable {
 
     private static func host(of authority: Substring, scheme: String) -> String? {
         var host = authority
-        if let at = authority.lastIndex(of: "@") {
+        if let at = authority.lastByteIndex(of: "@") {
             let user = authority[..<at]
             guard user.utf8.allSatisfy({ isPlain($0, or: ":!$&'()*+,;=%@") }),
                 unescaped(user) != nil
             else { return nil }
-            host = authority[at...].dropFirst()
+            host = authority[at...].dropFirstBytes()
         }
-        guard let bracket = host.lastIndex(of: "[") else {
+        guard let bracket = host.lastByteIndex(of: "[") else {
             // Others than these may name several hosts, each with its port.
             let isOne = ["http", "https"].contains(scheme)
-            let colon = isOne ? host.firstIndex(of: ":") : host.lastIndex(of: ":")
+            let colon = isOne ? host.firstByteIndex(of: ":") : host.lastByteIndex(of: ":")
             return isPort(host[(colon ?? host.endIndex)...]) ? unescapedHost(host) : nil
         }
-        guard bracket == host.startIndex, let end = host.lastIndex(of: "]"),
-            isPort(host[end...].dropFirst()), let name = unescapedHost(host)
+        guard bracket == host.startIndex, let end = host.lastByteIndex(of: "]"),
+            isPort(host[end...].dropFirstBytes()), let name = unescapedHost(host)
         else { return nil }
-        let address = name.dropFirst().prefix { $0 != "]" && $0 != "%" }
+        let address = name.dropFirstBytes().prefix { $0 != "]" && $0 != "%" }
         return IPAddress.isIPv6(String(address)) ? name : nil
     }
 
     /// Nothing, or a colon and digits.
     private static func isPort(_ text: Substring) -> Bool {
-        text.isEmpty || text.hasPrefix(":") && text.dropFirst().utf8.allSatisfy(Scanner.isDigit)
+        text.isEmpty || text.hasBytePrefix(":") && text.dropFirst().utf8.allSatisfy(Scanner.isDigit)
     }
 
     /// Only what is no ASCII may be escaped, and the percent sign before a zone.
     private static func unescapedHost(_ text: Substring) -> String? {
-        let escapes = text.split(separator: "%", omittingEmptySubsequences: false).dropFirst()
+        let escapes = text.splitBytes(separator: "%", omittingEmptySubsequences: false).dropFirst()
         guard text.utf8.allSatisfy({ $0 > 127 || isPlain($0, or: "!$&'()*+,;=:[]<>\"%") }),
-            escapes.allSatisfy({ $0.hasPrefix("25") || $0.first.map { $0 > "7" } ?? false })
+            escapes.allSatisfy({ $0.hasBytePrefix("25") || $0.first.map { $0 > "7" } ?? false })
         else { return nil }
         return unescaped(text)
     }
 
     /// Where the colon before the port stands, or the end.
     private var portStart: String.Index {
-        guard let colon = host.lastIndex(of: ":"), Self.isPort(host[colon...]) else {
+        guard let colon = host.lastByteIndex(of: ":"), Self.isPort(host[colon...]) else {
             return host.endIndex
         }
         return colon
@@ -108,10 +110,10 @@ package struct WebAddress: Hashable, Sendable {
 
     var hostname: String {
         let name = host[..<portStart]
-        return String(name.hasPrefix("[") ? name.dropFirst().dropLast() : name)
+        return String(name.hasBytePrefix("[") ? name.dropFirstBytes().dropLastBytes() : name)
     }
 
-    var port: String { String(host[portStart...].dropFirst()) }
+    var port: String { String(host[portStart...].dropFirstBytes()) }
 
     // MARK: - Path and query
 
@@ -135,8 +137,8 @@ package struct WebAddress: Hashable, Sendable {
     var parameters: [(name: String, values: [String])] {
         var parameters: [(name: String, values: [String])] = []
         var places: [String: Int] = [:]
-        for part in query.split(separator: "&") where !part.contains(";") {
-            let words = part.split(
+        for part in query.splitBytes(separator: "&") where !part.containsBytes(";") {
+            let words = part.splitBytes(
                 separator: "=", maxSplits: 1, omittingEmptySubsequences: false
             ).map { Self.unescaped(String($0.map { $0 == "+" ? " " : $0 })[...]) }
             guard let name = words[0], let value = words.count > 1 ? words[1] : "" else {

@@ -34,8 +34,8 @@ extension FuzzDecoder {
             guard let line = String(validating: bytes[..<end], as: UTF8.self) else {
                 return .refused
             }
-            let words = line.split(separator: " ", maxSplits: 1)
-            let target = (words.count > 1 ? words[1] : "").split(
+            let words = line.splitBytes(separator: " ", maxSplits: 1)
+            let target = (words.count > 1 ? words[1] : "").splitBytes(
                 separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
             let request = APIRequest(
                 APIRequest.Method(rawValue: words.first.map(String.init) ?? "") ?? .other,

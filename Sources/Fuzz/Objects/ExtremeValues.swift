@@ -25,6 +25,7 @@ struct ExtremeValues {
         "", "0", "-1", "9223372036854775807", "-9223372036854775808", "18446744073709551616",
         "2147483647%", "1e308", "* * * * *", "0 0 31 2 *", "0 0 29 2 1", "Pacific/Kiritimati",
         "9999-12-31T23:59:59Z", "/", "../..", "$(A)", "é\u{301}\u{1F600}", "0-2147483647",
+        "a\u{600}/../b", "a/../\u{301}b", "..\0", "a\0b", "a\r\nb", "\u{212A}", "e\u{301}",
         String(repeating: "a", count: 63), String(repeating: "a.", count: 5_000),
     ]
     /// Names that controllers and the kubelet look for in labels, annotations and amounts.

@@ -21,7 +21,7 @@ struct RequestSeries {
         }
 
         init?(_ line: Substring) {
-            let words = line.split(separator: " ", maxSplits: 2)
+            let words = line.splitBytes(separator: " ", maxSplits: 2)
             guard words.count == 3, let method = APIRequest.Method(rawValue: String(words[0])),
                 let body = try? JSON(parsing: String(words[2]))
             else { return nil }
@@ -35,7 +35,7 @@ struct RequestSeries {
     private(set) var requests: [Request]
 
     init(_ bytes: [UInt8]) {
-        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+        let lines = String(decoding: bytes, as: UTF8.self).splitBytes(separator: "\n")
         requests = Array(lines.lazy.compactMap(Request.init).prefix(Self.requestsMax))
     }
 
@@ -92,8 +92,8 @@ extension RequestSeries.Request {
 
     /// What the path names, of the forms `/api/v1/…` and `/apis/GROUP/VERSION/…`.
     private var definition: ResourceDefinition? {
-        let path = target.prefix { $0 != "?" }
-        var parts = path.split(separator: "/").map(String.init)
+        let path = target.prefix(beforeByte: "?")
+        var parts = path.splitBytes(separator: "/").map(String.init)
         if parts.first == "api" { parts.insert("", at: 1) }
         guard parts.count > 3 else { return nil }
         let isNamespaced = parts[3] == "namespaces" && parts.count > 5
@@ -104,7 +104,7 @@ extension RequestSeries.Request {
     /// Puts an extreme value somewhere into the body.
     mutating func change(_ values: inout ExtremeValues) {
         guard let schema = definition?.schema else { return }
-        if target.hasSuffix("/status"), let status = schema.field("status") {
+        if target.hasByteSuffix("/status"), let status = schema.field("status") {
             body["status"] = values.change(body["status"], status.schema)
         } else {
             body = values.change(body, .object(schema))

@@ -197,7 +197,7 @@ struct SmallCluster: Sendable {
 
     /// Whether the API took the request of an administrator.
     mutating func take(_ request: RequestSeries.Request) -> Bool {
-        let parts = request.target.split(separator: "?", maxSplits: 1).map(String.init)
+        let parts = request.target.splitBytes(separator: "?", maxSplits: 1).map(String.init)
         let isPatch = request.method == .patch
         let request = APIRequest(
             request.method, parts.first ?? "", query: parts.count > 1 ? parts[1] : "",

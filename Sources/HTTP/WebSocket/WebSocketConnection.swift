@@ -1,3 +1,4 @@
+import Base
 import Crypto
 import Foundation
 package import NIOCore
@@ -45,7 +46,7 @@ package final class WebSocketConnection: Sendable {
     /// The protocols that a client can speak.
     package static func protocols(of request: HTTPRequest) -> [String] {
         request.head.headers[canonicalForm: "sec-websocket-protocol"]
-            .map(String.init).filter { !$0.hasPrefix(bearerPrefix) }
+            .map(String.init).filter { !$0.hasBytePrefix(bearerPrefix) }
     }
 
     /// The first that the request's `sec-websocket-protocol` names of these protocols, or `unnamed`

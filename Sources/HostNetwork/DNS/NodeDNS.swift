@@ -1,5 +1,6 @@
 import Base
 import Glibc
+import HostFacts
 package import HostSystem
 import Kubelet
 package import Logging
@@ -43,7 +44,7 @@ package final class NodeDNS: Sendable {
 
     /// No Pod reaches a loopback address. A daemon there, such as a benchmark's, must not replace
     /// the rules of the machine's real one.
-    private var isRedirected: Bool { !configuration.address.hasPrefix("127.") }
+    private var isRedirected: Bool { !configuration.address.hasBytePrefix("127.") }
 
     /// Throws NIO's `IOError` if `dns.port` cannot be bound, and else a ``ShellError``.
     ///

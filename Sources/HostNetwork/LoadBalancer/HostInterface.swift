@@ -20,7 +20,7 @@ package struct HostInterface: Sendable {
                 continue
             }
             // An address with a label is listed as "eth0:label".
-            let name: String = String(String(cString: entry.ifa_name).prefix { $0 != ":" })
+            let name: String = String(String(cString: entry.ifa_name).prefix(beforeByte: ":"))
             let family: UInt16 = UnsafeRawPointer(address).loadUnaligned(as: UInt16.self)
             if family == AF_PACKET {
                 let link: LinkAddress = UnsafeRawPointer(address).loadUnaligned(

@@ -26,7 +26,7 @@ package struct ListeningPorts: Sendable {
                     fgets(buffer.baseAddress, Int32(buffer.count), file).map { String(cString: $0) }
                 }
             }
-            listening.add(lines, isTCP: table.hasPrefix("tcp"))
+            listening.add(lines, isTCP: table.hasBytePrefix("tcp"))
         }
         return listening
     }

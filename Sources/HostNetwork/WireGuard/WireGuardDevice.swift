@@ -30,7 +30,7 @@ struct WireGuardDevice {
         let words: [Substring] = try SystemCommand.run(
             "ip", ["-o", "link", "show", "dev", interface]
         )
-        .split(separator: " ")
+        .splitBytes(separator: " ")
         let outer: Int? = words.drop { $0 != "mtu" }.dropFirst().first.flatMap { Int($0) }
         return min(configuration.network.mtu, (outer ?? 1_500) - WireGuardRules.overhead)
     }

@@ -124,7 +124,7 @@ struct CSIUse: Sendable, Equatable {
             !plugin.capabilities.contains(.mountGroup)
         else { return [] }
         let isExclusive: Bool =
-            target.isInline || accessModes.contains { $0.hasPrefix("ReadWriteOnce") }
+            target.isInline || accessModes.contains { $0.hasBytePrefix("ReadWriteOnce") }
         guard driver.fsGroupPolicy == "File" || (isExclusive && !source.fsType.isEmpty) else {
             return []
         }

@@ -49,9 +49,8 @@ struct ContainerBuilder {
         }
         result.security.supplementalGroups = supplementalGroups
         result.security.hasOnlyTheseGroups = hasOnlyTheseGroups
-        result.security.seccomp = profile(podSecurity["seccompProfile"])
-        // One that is made for the containers may allow less than the sandbox needs.
-        if case .localhost? = result.security.seccomp { result.security.seccomp = .runtimeDefault }
+        // The Pod's own profile is for its containers, and may allow less than the sandbox needs.
+        result.security.seccomp = .runtimeDefault
         result.security.seLinux = label(podSecurity["seLinuxOptions"])
         result.runtimeHandler = runtimeHandler
         return result
@@ -117,6 +116,9 @@ struct ContainerBuilder {
         _ container: Container, attempt: UInt32, image: ImageState,
         environment: [EnvironmentVariable], addresses: [String]
     ) throws(ConfigurationError) -> ContainerConfiguration {
+        if let fault = NULSearch.fault(in: container, environment: environment) {
+            throw ConfigurationError(fault)
+        }
         var result = ContainerConfiguration(
             name: container.name, attempt: attempt, image: image.id)
         result.userImage = container.image

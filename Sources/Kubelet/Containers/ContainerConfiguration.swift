@@ -1,3 +1,5 @@
+package import Base
+
 /// CRI `ContainerConfig`, with the files that must be there first.
 package struct ContainerConfiguration: Sendable, Equatable {
     package var name: String
@@ -155,24 +157,36 @@ package enum PreparationStep: Sendable, Equatable {
     /// is made as a folder when it is missing. No link, not even one that a container changes
     /// meanwhile, leads out of the volume; failures are
     /// ``RuntimeError/Code/misconfigured`` with `reason`.
-    case subPath(volume: String, path: String, target: String, reason: String)
+    case subPath(volume: String, path: RelativePath, target: String, reason: String)
     /// Shows a Pod under `/var/lib/kubelet/pods`, where backup agents look for it, with these
     /// directories by their paths below `volumes`.
     case kubeletDirectory(uid: String, volumes: [String: String])
+
+    /// The absolute paths that it uses on this node.
+    package var paths: [String] {
+        switch self {
+        case .directory(let path, _, _), .emptyDirectory(let path, _), .group(let path, _, _),
+            .memoryDirectory(let path, _, _), .hugePageDirectory(let path, _, _),
+            .file(let path, _, _), .record(let path, _), .touch(let path, _),
+            .fileSet(let path, _, _), .nfs(_, let path, _), .hostPath(let path, _):
+            [path]
+        case .subPath(let volume, _, let target, _): [volume, target]
+        case .kubeletDirectory(let uid, let volumes): [uid] + volumes.flatMap { [$0.key, $0.value] }
+        }
+    }
 
     var isGroup: Bool { if case .group = self { true } else { false } }
 }
 
 /// A file of a configMap, secret, downwardAPI or projected volume.
 package struct VolumeFile: Sendable, Equatable {
-    /// Relative to the volume, without `..`.
-    package var path: String
+    package var path: RelativePath
     package var content: [UInt8]
     package var mode: UInt32
     /// The owner, when it is not root (service-account tokens).
     package var user: Int64?
 
-    package init(path: String, content: [UInt8], mode: UInt32, user: Int64? = nil) {
+    package init(path: RelativePath, content: [UInt8], mode: UInt32, user: Int64? = nil) {
         self.path = path
         self.content = content
         self.mode = mode

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -16,8 +17,7 @@ extension ContainerBuilder {
                         + "\"\(container.name)\"")
             }
             var source = location.path
-            let subPath = try subPath(of: mount, in: container, values)
-            if !subPath.isEmpty {
+            if let subPath = try subPath(of: mount, in: container, values) {
                 source = paths.subPath(volume: name, container: container.name, mount: index)
                 result.preparation.append(
                     .subPath(
@@ -34,7 +34,7 @@ extension ContainerBuilder {
             }
             let path = mount["mountPath"]?.string ?? ""
             var made = Mount(
-                hostPath: source, containerPath: path.hasPrefix("/") ? path : "/" + path,
+                hostPath: source, containerPath: path.hasBytePrefix("/") ? path : "/" + path,
                 readOnly: isReadOnly, propagation: propagation(of: mount))
             made.isRecursivelyReadOnly = isRecursive
             result.mounts.append(made)
@@ -73,7 +73,7 @@ extension ContainerBuilder {
     /// `subPath`, or `subPathExpr` with the container's variables; it stays inside of the volume.
     private func subPath(
         of mount: JSON, in container: Container, _ values: [String: String]
-    ) throws(ConfigurationError) -> String {
+    ) throws(ConfigurationError) -> RelativePath? {
         var path = mount["subPath"]?.string ?? ""
         if let expression = mount["subPathExpr"]?.string, !expression.isEmpty {
             var missing: Set<String> = []
@@ -88,13 +88,14 @@ extension ContainerBuilder {
                     "missing value for \(missing.sorted().joined(separator: ", "))")
             }
         }
-        guard !path.hasPrefix("/") else {
+        guard !path.isEmpty else { return nil }
+        do throws(RelativePath.Fault) {
+            return try RelativePath(validating: path)
+        } catch .absolute {
             throw ConfigurationError("error SubPath `\(path)` must not be an absolute path")
+        } catch {
+            throw ConfigurationError("unable to provision SubPath `\(path)`: \(error.rawValue)")
         }
-        guard !path.split(separator: "/").contains("..") else {
-            throw ConfigurationError("unable to provision SubPath `\(path)`: must not contain '..'")
-        }
-        return path
     }
 
     private func propagation(of mount: JSON) -> Mount.Propagation {

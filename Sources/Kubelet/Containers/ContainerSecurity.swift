@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -23,7 +24,7 @@ extension ContainerBuilder {
         result.noNewPrivileges = own["allowPrivilegeEscalation"]?.bool == false
         result.addedCapabilities = (own["capabilities"]?["add"]).strings
         result.droppedCapabilities = (own["capabilities"]?["drop"]).strings
-        result.seccomp = result.isPrivileged
+        result.seccomp = try result.isPrivileged
             ? .unconfined : seccomp(effective("seccompProfile"))
         result.appArmor = profile(effective("appArmorProfile"))
         result.seLinux = label(effective("seLinuxOptions"))
@@ -54,13 +55,21 @@ extension ContainerBuilder {
         } else if user ?? 0 == 0 {
             throw ConfigurationError(
                 "container has runAsNonRoot and image will run as root \(identity)")
+        } else if let user, !(1...Int64(Int32.max)).contains(user) {
+            // The kernel would cut it to 32 bits, which may leave zero.
+            throw ConfigurationError(
+                "container has runAsNonRoot and image has an invalid user id (\(user)), "
+                    + "which must be from 1 to \(Int32.max) \(identity)")
         }
     }
 
     /// A profile of the machine is named relative to a folder of it.
-    func seccomp(_ json: JSON?) -> SecurityContext.Profile? {
+    func seccomp(_ json: JSON?) throws(ConfigurationError) -> SecurityContext.Profile? {
         guard case .localhost(let name) = profile(json) else { return profile(json) }
-        return .localhost("\(configuration.seccompRoot)/\(name)")
+        guard let path = try? RelativePath(validating: name), !path.isEmpty else {
+            throw ConfigurationError("invalid seccomp profile path \(quotedText(name))")
+        }
+        return .localhost("\(configuration.seccompRoot)/\(path)")
     }
 
     func profile(_ json: JSON?) -> SecurityContext.Profile? {

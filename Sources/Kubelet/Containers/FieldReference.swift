@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -40,7 +41,7 @@ struct FieldReference {
     /// (`defaultPodLimitsForDownwardAPI`). Nil when the resource is not supported.
     func value(ofResource reference: JSON, in container: Container) -> String? {
         guard let resource = reference["resource"]?.string else { return nil }
-        let parts = resource.split(separator: ".", maxSplits: 1)
+        let parts = resource.splitBytes(separator: ".", maxSplits: 1)
         guard parts.count == 2, let kind = parts.first, let name = parts.last.map(String.init)
         else { return nil }
         let fallback: Quantity
@@ -49,7 +50,7 @@ struct FieldReference {
         case "memory": fallback = Quantity.zero + bytes(allocatable.memoryBytes)
         case "ephemeral-storage": fallback = bytes(allocatable.storageBytes)
         // A container has none but those that it asks for.
-        case _ where name.hasPrefix(HugePages.resourcePrefix): fallback = .zero
+        case _ where name.hasBytePrefix(HugePages.resourcePrefix): fallback = .zero
         default: return nil
         }
         let amount: Quantity
@@ -72,8 +73,8 @@ struct FieldReference {
     }
 
     private func subscripted(_ path: String, _ field: String) -> String? {
-        guard path.hasPrefix(field + "['"), path.hasSuffix("']") else { return nil }
-        return String(path.dropFirst(field.count + 2).dropLast(2))
+        guard path.hasBytePrefix(field + "['"), path.hasByteSuffix("']") else { return nil }
+        return String(path.dropFirstBytes(field.utf8.count + 2).dropLastBytes(2))
     }
 
     /// `key="value"` lines in the order of keys, with Go's quoting.

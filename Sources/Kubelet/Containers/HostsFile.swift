@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -60,7 +61,7 @@ enum PodNames {
         let name = wished.first { !$0.isEmpty } ?? pod.name
         guard name.utf8.count > 63 else { return name }
         var cut = String(decoding: name.utf8.prefix(63), as: UTF8.self)
-        while cut.hasSuffix("-") || cut.hasSuffix(".") { cut.removeLast() }
+        while cut.hasByteSuffix("-") || cut.hasByteSuffix(".") { cut.removeLast() }
         return cut
     }
 

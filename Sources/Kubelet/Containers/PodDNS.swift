@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -76,7 +77,7 @@ enum PodDNS {
     private static func merged(_ options: [String], _ custom: [JSON]) -> [String] {
         var positions: [String: Int] = [:]
         for (position, option) in options.enumerated().reversed() {
-            positions[String(option.prefix { $0 != ":" })] = position
+            positions[String(option.prefix(beforeByte: ":"))] = position
         }
         var result = options
         for option in custom {

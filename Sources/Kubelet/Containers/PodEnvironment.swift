@@ -115,7 +115,7 @@ struct PodEnvironment {
         return (document["data"]?.object?.names ?? []).sorted().compactMap { key in
             guard let content = PodSources.content(of: document, key: key) else { return nil }
             let name = prefix + key
-            guard !name.isEmpty, !name.contains("=") else { return nil }
+            guard !name.isEmpty, !name.containsBytes("=") else { return nil }
             return EnvironmentVariable(name: name, bytes: content)
         }
     }

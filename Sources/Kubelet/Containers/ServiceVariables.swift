@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// The environment variables by which a container finds Services without DNS, in both of
@@ -26,7 +27,7 @@ enum ServiceVariables {
             let variable = "\(prefix)_SERVICE_PORT_\(variableName(portName))"
             result.append(EnvironmentVariable(name: variable, value: number(port)))
         }
-        let host = address.contains(":") ? "[\(address)]" : address
+        let host = address.containsBytes(":") ? "[\(address)]" : address
         for (position, port) in ports.enumerated() {
             let kind = port["protocol"]?.string ?? "TCP"
             let scheme = kind.lowercased()

@@ -42,7 +42,7 @@ struct DeviceManager: Sendable {
     mutating func reserve(for pod: Pod, on node: Node?) -> String? {
         var reservation: Reservation = [:]
         let names: [String] = (pod.initContainers + pod.containers).flatMap(\.limits.keys)
-        for resource in Set(names).sorted() where resource.contains("/") {
+        for resource in Set(names).sorted() where resource.containsBytes("/") {
             let count: Int = Int(NodeFit.request(resource, pod))
             guard count > 0 else { continue }
             guard let plugin = plugins[resource] else {
@@ -85,7 +85,7 @@ struct DeviceManager: Sendable {
                     resource: resource, plugin: plugin,
                     ids: Array(ids.dropFirst(taken).prefix(count(container))),
                     hasCDI: !machine.containerRuntimeVersion.trimmingPrefix("containerd://")
-                        .trimmingPrefix("v").hasPrefix("1.6")))
+                        .trimmingPrefix("v").hasBytePrefix("1.6")))
         }
         return grants
     }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -30,7 +31,7 @@ extension Node {
     static let deviceResourcesAnnotation: String = "podmesh.io/device-resources"
 
     var deviceResources: [String] {
-        (metadata.annotations[Self.deviceResourcesAnnotation] ?? "").split(separator: ",")
+        (metadata.annotations[Self.deviceResourcesAnnotation] ?? "").splitBytes(separator: ",")
             .map(String.init)
     }
 }

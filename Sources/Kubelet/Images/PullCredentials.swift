@@ -63,7 +63,7 @@ package enum PullCredentials {
         }
         guard let pair = login["auth"]?.string.flatMap(Base64.decode) else { return nil }
         let text = String(decoding: pair, as: UTF8.self)
-        let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+        let parts = text.splitBytes(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.count == 2, let user = parts.first, let password = parts.last
         else { return nil }
         return RegistryCredential(
@@ -79,36 +79,38 @@ package enum PullCredentials {
         /// The part before the first slash names a host when it has a dot or a colon; without one
         /// the image is in Docker's own registry.
         package init(_ image: String) {
-            let first = image.prefix { $0 != "/" }
+            let first = image.prefix(beforeByte: "/")
             let isHost = first.count < image.count
-                && (first.contains(".") || first.contains(":") || first == "localhost")
+                && (first.containsBytes(".") || first.containsBytes(":") || first == "localhost")
             self.init(server: isHost ? image[...] : "docker.io/\(image)"[...])
         }
 
         private init(server: Substring) {
-            let address = server.prefix { $0 != "/" }
-            host = address.prefix { $0 != ":" }.split(separator: ".")
-            port = address.drop { $0 != ":" }
-            path = server.drop { $0 != "/" }
+            let address = server.prefix(beforeByte: "/")
+            host = address.prefix(beforeByte: ":").splitBytes(separator: ".")
+            port = address.suffix(fromByte: ":")
+            path = server.suffix(fromByte: "/")
         }
 
         /// How much of the image a login's server names; nil when it is another one's. Parts of
         /// the host may have `*`.
         package func rank(of server: String) -> Int? {
             var rest = server[...]
-            for scheme in ["https://", "http://"] where rest.hasPrefix(scheme) {
-                rest = rest.dropFirst(scheme.count)
+            for scheme in ["https://", "http://"] where rest.hasBytePrefix(scheme) {
+                rest = rest.dropFirstBytes(scheme.utf8.count)
             }
             // What clients write for Docker's registry carries the version of its protocol.
-            for suffix in ["/v1/", "/v2/", "/v1", "/v2"] where rest.hasSuffix(suffix) {
-                rest = rest.dropLast(suffix.count)
+            for suffix in ["/v1/", "/v2/", "/v1", "/v2"] where rest.hasByteSuffix(suffix) {
+                rest = rest.dropLastBytes(suffix.utf8.count)
                 break
             }
-            if rest.hasPrefix("index.docker.io") { rest = rest.dropFirst("index.".count) }
+            if rest.hasBytePrefix("index.docker.io") {
+                rest = rest.dropFirstBytes("index.".utf8.count)
+            }
             let other = Target(server: rest)
             guard other.port == port, other.host.count == host.count,
                 zip(other.host, host).allSatisfy({ Self.matches($0, $1) }),
-                path.hasPrefix(other.path)
+                path.hasBytePrefix(other.path)
             else { return nil }
             return other.path.count
         }

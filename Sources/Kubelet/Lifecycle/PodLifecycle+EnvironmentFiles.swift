@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -12,7 +13,8 @@ extension PodLifecycle {
                 container.environmentFiles[name] == nil
             else { continue }
             guard let volume = pod.volume(named: name.volume),
-                let location = try? paths.location(of: volume, in: pod, turn.sources)
+                let location = try? paths.location(of: volume, in: pod, turn.sources),
+                let path = try? RelativePath(validating: name.path)
             else {
                 containers[index].environmentFiles[name] = .some(nil)
                 continue
@@ -21,7 +23,7 @@ extension PodLifecycle {
             send(
                 .environmentFile(container.name, name),
                 .readVolumeFile(
-                    volume: location.path, path: name.path,
+                    volume: location.path, path: path,
                     limit: turn.limits.environmentFileBytesMax),
                 &turn)
         }

@@ -147,7 +147,7 @@ extension PodLifecycle {
                 HTTPAction(
                     scheme: (http["scheme"]?.string ?? "HTTP").lowercased(),
                     host: host(http["host"]), port: try port(http["port"], container),
-                    path: path.hasPrefix("/") ? path : "/" + path, headers: headers,
+                    path: path.hasBytePrefix("/") ? path : "/" + path, headers: headers,
                     timeout: timeout))
         }
         if let tcp = action["tcpSocket"] {

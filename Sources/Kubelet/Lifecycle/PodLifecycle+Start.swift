@@ -243,7 +243,7 @@ extension PodLifecycle {
     /// Why the runtime need not be asked for a sandbox.
     private func sandboxFault(_ turn: PodTurn) -> String? {
         // The Pod waits instead of failing, or its controller would replace it without end.
-        if let reason: String = pod.missingDevices { return reason }
+        if let reason: String = pod.missingDevices ?? NULSearch.fault(in: pod) { return reason }
         if pod.hasOwnUsers {
             // A runtime that knows nothing of them would give the Pod the machine's users.
             let handler = builder(turn).runtimeHandler

@@ -41,8 +41,8 @@ enum ReportedID {
     static func text(of id: String) -> JSON { .string(prefix + id) }
 
     static func id(in text: JSON?) -> String? {
-        guard let text = text?.string, text.hasPrefix(prefix) else { return nil }
-        return String(text.dropFirst(prefix.count))
+        guard let text = text?.string, text.hasBytePrefix(prefix) else { return nil }
+        return String(text.dropFirstBytes(prefix.utf8.count))
     }
 }
 

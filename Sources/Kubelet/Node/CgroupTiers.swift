@@ -24,7 +24,7 @@ struct CgroupTiers: Sendable {
                 cpuPeriod: PodResources.period, memoryLimitBytes: memory, processesMax: nil)
         }
         let burstable = PodResources.QualityOfService.burstable.tier(below: root)
-        let requested = pods.filter { $0.cgroup.hasPrefix(burstable) }
+        let requested = pods.filter { $0.cgroup.hasBytePrefix(burstable) }
             .reduce(Quantity.zero) { $0 + Quantity(milli: NodeFit.request("cpu", $1.pod)) }
         // A limit of zero would kill every Pod of a machine whose memory could not be read.
         let memory = machine.allocatableMemoryBytes

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -36,7 +37,7 @@ package struct HugePages: Sendable, Equatable {
 
     /// The resources of huge pages that a Pod asks for, sorted.
     static func resources(of pod: Pod) -> [String] {
-        pod.totalLimits.names.filter { $0.hasPrefix(resourcePrefix) }
+        pod.totalLimits.names.filter { $0.hasBytePrefix(resourcePrefix) }
     }
 
     /// The size of the pages in an emptyDir of the medium `HugePages` or `HugePages-SIZE`
@@ -44,9 +45,11 @@ package struct HugePages: Sendable, Equatable {
     static func pageBytes(
         ofMedium medium: String, in pod: Pod
     ) throws(ConfigurationError) -> Int64 {
-        let named = Quantity(String(medium.dropFirst("HugePages-".count)))
+        let named = Quantity(String(medium.dropFirstBytes("HugePages-".utf8.count)))
         let sizes = Set(
-            resources(of: pod).compactMap { Quantity(String($0.dropFirst(resourcePrefix.count))) }
+            resources(of: pod).compactMap {
+                Quantity(String($0.dropFirstBytes(resourcePrefix.utf8.count)))
+            }
         ).filter { medium == "HugePages" || $0 == named }
         guard let size = sizes.first else {
             throw ConfigurationError(

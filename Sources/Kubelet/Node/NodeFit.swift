@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -93,7 +94,7 @@ struct NodeFit {
     /// (`removeMissingExtendedResources`).
     private var extended: [(resource: String, amount: Int64)] {
         let amounts = ResourceList(node?.json["status"]?["allocatable"])
-        return amounts.names.filter { $0.contains("/") }.map {
+        return amounts.names.filter { $0.containsBytes("/") }.map {
             ($0, amounts[$0]?.quantity.value ?? 0)
         }
     }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -92,7 +93,8 @@ enum Sysctls {
 
     /// With dots between the parts, also when it is written with slashes (sysctl(8)).
     static func dotted(_ name: String) -> String {
-        guard let first = name.first(where: { $0 == "." || $0 == "/" }), first == "/" else {
+        guard let first = name.unicodeScalars.first(where: { $0 == "." || $0 == "/" }), first == "/"
+        else {
             return name
         }
         return String(
@@ -110,11 +112,11 @@ enum Sysctls {
         for entry in pod.spec["securityContext"]?["sysctls"]?.array ?? [] {
             guard let name = entry["name"]?.string else { continue }
             let dotted = dotted(name)
-            let isShared = pod.usesHostNetwork && dotted.hasPrefix("net.")
-                || pod.spec["hostIPC"]?.bool == true && !dotted.hasPrefix("net.")
+            let isShared = pod.usesHostNetwork && dotted.hasBytePrefix("net.")
+                || pod.spec["hostIPC"]?.bool == true && !dotted.hasBytePrefix("net.")
             let isAllowed = safe.contains(dotted) || allowed.contains { pattern in
-                pattern.hasSuffix("*")
-                    ? dotted.hasPrefix(pattern.dropLast()) : dotted == pattern
+                pattern.hasByteSuffix("*")
+                    ? dotted.hasBytePrefix(pattern.dropLastBytes()) : dotted == pattern
             }
             if isShared || !isAllowed { return name }
         }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -22,7 +23,7 @@ package struct UserRange: Sendable, Equatable {
     var text: String { "\(first):\(count)" }
 
     fileprivate init?(_ text: String) {
-        let numbers = text.split(separator: ":").compactMap { UInt32($0) }
+        let numbers = text.splitBytes(separator: ":").compactMap { UInt32($0) }
         guard numbers.count == 2 else { return nil }
         self.init(first: numbers[0], count: numbers[1])
     }

@@ -81,7 +81,7 @@ package enum RuntimeRequest: Sendable, Equatable {
     case rotateLogs([RunningLog], bytesMax: Int64, filesMax: Int)
     /// The first bytes of a file inside a volume, whatever links a container left there →
     /// `.bytes`; `.notFound` when there is none.
-    case readVolumeFile(volume: String, path: String, limit: Int)
+    case readVolumeFile(volume: String, path: RelativePath, limit: Int)
     /// Mounts the content of an image on a folder, to be read only, in place of what is mounted
     /// there → `.done`. The image has been pulled.
     case mountImage(reference: String, path: String)
@@ -183,40 +183,5 @@ package struct RegistryCredential: Sendable, Hashable {
         self.username = username
         self.password = password
         self.serverAddress = serverAddress
-    }
-}
-
-/// An HTTP GET for a probe or a hook (`v1.HTTPGetAction`). Redirects to the same host are
-/// followed, at most ten; certificates are not verified.
-package struct HTTPAction: Sendable, Equatable {
-    /// `http` or `https`.
-    package var scheme: String
-    package var host: String
-    package var port: UInt16
-    /// With the query, starting with `/`.
-    package var path: String
-    package var headers: [HTTPHeader]
-    package var timeout: Span
-
-    package init(
-        scheme: String, host: String, port: UInt16, path: String, headers: [HTTPHeader],
-        timeout: Span
-    ) {
-        self.scheme = scheme
-        self.host = host
-        self.port = port
-        self.path = path
-        self.headers = headers
-        self.timeout = timeout
-    }
-}
-
-package struct HTTPHeader: Sendable, Equatable {
-    package var name: String
-    package var value: String
-
-    package init(name: String, value: String) {
-        self.name = name
-        self.value = value
     }
 }

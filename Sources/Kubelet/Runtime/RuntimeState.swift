@@ -32,7 +32,7 @@ extension RuntimeState {
             guard let mark = folder.utf8.lastIndex(of: UInt8(ascii: "_")),
                 isWanted(String(folder[folder.utf8.index(after: mark)...]))
             else { continue }
-            let parts = folder.split(separator: "_").map(String.init)
+            let parts = folder.splitBytes(separator: "_").map(String.init)
             if parts.count == 3 { note(parts[2], parts[0], parts[1]) }
         }
         for labels in containers.map(\.labels) {

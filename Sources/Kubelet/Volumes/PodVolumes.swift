@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -24,9 +25,10 @@ struct PodPaths: Sendable, Equatable {
     }
 
     var hostsFile: String { "\(directory)/etc-hosts" }
+    var terminationLogs: String { "\(directory)/containers" }
 
     func terminationLog(_ container: String, attempt: UInt32) -> String {
-        "\(directory)/containers/\(container)/\(attempt)"
+        "\(terminationLogs)/\(container)/\(attempt)"
     }
 
     func log(_ container: String, attempt: UInt32) -> String {
@@ -165,7 +167,7 @@ struct PodVolumes {
         _ source: JSON, _ path: String
     ) throws(ConfigurationError) -> PreparationStep {
         let medium = source["medium"]?.string ?? ""
-        if medium.hasPrefix("HugePages") {
+        if medium.hasBytePrefix("HugePages") {
             let pageBytes = try HugePages.pageBytes(ofMedium: medium, in: pod)
             return .hugePageDirectory(path: path, pageBytes: pageBytes, group: group)
         }
@@ -275,7 +277,8 @@ struct PodVolumes {
             for key in PodSources.keys(of: document) {
                 guard let content = PodSources.content(of: document, key: key) else { continue }
                 try Self.admit(content, &room)
-                result.append(VolumeFile(path: key, content: content, mode: defaultMode))
+                result.append(
+                    VolumeFile(path: try checked(key), content: content, mode: defaultMode))
             }
             return result
         }
@@ -356,13 +359,12 @@ struct PodVolumes {
         return users.count == 1 ? users.first ?? nil : nil
     }
 
-    /// A path that stays inside the volume, without parts that say nothing (`./a//b`).
-    private func checked(_ path: String) throws(ConfigurationError) -> String {
-        let parts = path.split(separator: "/").filter { $0 != "." }
-        guard !parts.isEmpty, !path.hasPrefix("/"), !parts.contains("..") else {
-            throw ConfigurationError("invalid path \"\(path)\" in volume")
+    /// The API checks this too, but older versions stored paths that it rejects.
+    private func checked(_ text: String) throws(ConfigurationError) -> RelativePath {
+        guard let path = try? RelativePath(validating: text), path.isForVolumeFile else {
+            throw ConfigurationError("invalid path \(quotedText(text)) in volume")
         }
-        return parts.joined(separator: "/")
+        return path
     }
 }
 

@@ -145,14 +145,16 @@ extension Doctor {
         let message: String = "blocks the other nodes"
         var problems: [HostProblem] = []
         if let status = try? SystemCommand.run("env", ["LC_ALL=C", "ufw", "status"]),
-            status.hasPrefix("Status: active")
+            status.hasBytePrefix("Status: active")
         {
-            let rules: [Substring] = status.split(separator: "\n").filter { $0.contains("ALLOW") }
+            let rules: [Substring] = status.splitBytes(separator: "\n").filter {
+                $0.contains("ALLOW")
+            }
             let network: MachineConfiguration.Network = configuration.network
             let ports: [Int] =
                 listeners.map(\.port) + (network.isEncrypted ? [network.wireGuardPort] : [])
             let isOpen: Bool = ports.allSatisfy { port in
-                rules.contains { $0.hasPrefix("Anywhere") || $0.contains("\(port)") }
+                rules.contains { $0.hasBytePrefix("Anywhere") || $0.contains("\(port)") }
             }
             if !isOpen {
                 problems.append(

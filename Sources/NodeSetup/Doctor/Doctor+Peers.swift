@@ -36,7 +36,7 @@ extension Doctor {
         var targets: [(host: String, port: Int, isRequired: Bool)] = members.compactMap { member in
             member.address.map { ($0, configuration.api.port, false) }
         }
-        if let parts = server?.split(separator: ":"), let host = parts.first {
+        if let parts = server?.splitBytes(separator: ":"), let host = parts.first {
             targets.append(
                 (String(host), parts.dropFirst().first.flatMap { Int($0) } ?? 6443, true))
         }

@@ -1,3 +1,4 @@
+import Base
 import ClusterSetup
 import ContainerRuntime
 import DaemonProcess
@@ -201,7 +202,9 @@ package struct Doctor: Sendable {
     /// The runtime uses the first file of its directory.
     private func cni(read directory: String) -> [HostProblem] {
         let written: String = configuration.network.cniConfigurationDirectory
-        guard directory.isEmpty || directory.split(separator: "/") == written.split(separator: "/")
+        guard
+            directory.isEmpty
+                || directory.splitBytes(separator: "/") == written.splitBytes(separator: "/")
         else {
             return [
                 HostProblem(
@@ -212,7 +215,7 @@ package struct Doctor: Sendable {
         let own: String = CNIConfiguration.path(in: written)
         return ((try? Folder.list(written)) ?? []).map { "\(written)/\($0)" }
             .filter { path in
-                path < own && [".conf", ".conflist", ".json"].contains { path.hasSuffix($0) }
+                path < own && [".conf", ".conflist", ".json"].contains { path.hasByteSuffix($0) }
             }
             .map {
                 HostProblem("\($0) wins over podmesh's CNI file", fix: "mv \($0) \($0).disabled")

@@ -6,7 +6,7 @@ extension DNSCodec {
     /// A query with identifier 0, recursion desired; nil for a name that the format cannot hold.
     package static func encodeQuery(_ question: DNSQuestion) -> [UInt8]? {
         var bytes: [UInt8] = [0, 0, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]
-        for label in question.name.split(separator: ".") {
+        for label in question.name.splitBytes(separator: ".") {
             guard label.utf8.count <= labelBytesMax else { return nil }
             bytes.append(UInt8(label.utf8.count))
             bytes.append(contentsOf: label.utf8)

@@ -75,7 +75,7 @@ extension DNSZone {
     private func domainStart(in message: [UInt8], nameEnd: Int) -> Int? {
         let start: Int = nameEnd - domain.utf8.count - 1
         guard start > DNSCodec.headerBytes, (1...240).contains(domain.utf8.count),
-            Self.text(message, start..<nameEnd) == domain, !domain.hasSuffix("arpa")
+            Self.text(message, start..<nameEnd) == domain, !domain.hasByteSuffix("arpa")
         else { return nil }
         return start
     }

@@ -4,7 +4,9 @@ import Base
 ///
 /// A Pod that asks for one without walking its search path, as some resolvers do with names that
 /// hold a dot, gets the response that it would have got (compare CoreDNS' `autopath`). Other
-/// clients get that of a Pod in `default`, unless an upstream server knows the name.
+/// clients get that of a Pod in `default`, unless the name may be public: whoever can create a
+/// Service there must not be able to respond for such a name to other namespaces, or during an
+/// outage of the upstream servers.
 extension DNSZone {
     /// Resolves a question. `client` is the asker's address. After ``Resolution/forward``, ask
     /// ``resolve(_:client:after:)``.
@@ -25,14 +27,23 @@ extension DNSZone {
         _ question: DNSQuestion, client: String?, after response: [UInt8]?
     ) -> Resolution? {
         let code: UInt8? = response?.dropFirst(3).first.map { $0 & 0xF }
-        guard code != DNSResponseCode.noError.rawValue else { return nil }
-        return searchFromDefault(question, client: client)
+        guard code != DNSResponseCode.noError.rawValue, !isPod(client),
+            question.name.labels.count > 1
+        else { return nil }
+        return search(question, from: code == DNSResponseCode.nameError.rawValue ? "default" : nil)
+    }
+
+    private func isPod(_ client: String?) -> Bool {
+        guard let client else { return false }
+        return namespace(ofClient: client) != nil
+            || IPv4Address(client).map { podNetwork?.contains($0) == true } == true
     }
 
     /// No top-level domain has a hyphen, apart from internationalized ones (RFC 3696 §2).
     private static func mayBePublic(_ name: String) -> Bool {
         let top: Substring = name.lowercased().labels.last ?? ""
-        return top.hasPrefix("xn--") || !(top.contains("-") || top == "default" || top == "svc")
+        return top.hasBytePrefix("xn--")
+            || !(top.containsBytes("-") || top == "default" || top == "svc")
     }
 
     /// A Pod that means a Service of its own namespace must not get its namesake in `default`. So
@@ -42,14 +53,15 @@ extension DNSZone {
         guard labels.count > 1, let last = labels.last else { return nil }
         if let namespace = client.flatMap(namespace(ofClient:)) {
             guard !hasService(String(last), in: namespace) else { return nil }
-        } else if let address = client.flatMap({ IPv4Address($0) }) {
-            guard podNetwork?.contains(address) != true else { return nil }
+        } else if isPod(client) {
+            return nil
         }
         return search(question, from: "default")
     }
 
-    private func search(_ question: DNSQuestion, from namespace: String) -> Resolution? {
-        for suffix in ["\(namespace).svc.", "svc.", ""] {
+    /// Without a namespace, it finds only the names that include theirs.
+    private func search(_ question: DNSQuestion, from namespace: String?) -> Resolution? {
+        for suffix in (namespace.map { ["\($0).svc."] } ?? []) + ["svc.", ""] {
             var longer: DNSQuestion = question
             longer.name = "\(question.name).\(suffix)\(domain)"
             switch resolveAbsolute(longer) {

@@ -37,7 +37,7 @@ package struct DNSZone: Sendable {
     package init(domain: String, podNetwork: IPv4Network? = nil) {
         self.podNetwork = podNetwork
         self.domain = domain
-        domainLabels = domain.lowercased().split(separator: ".").map(String.init)
+        domainLabels = domain.lowercased().splitBytes(separator: ".").map(String.init)
     }
 
     package var hasServices: Bool { !services.isEmpty }

@@ -1,3 +1,5 @@
+import Base
+
 /// Domains whose names are resolved by servers of their own instead of the upstream servers.
 package struct StubDomains: Sendable {
     private let servers: [String: [String]]
@@ -7,7 +9,7 @@ package struct StubDomains: Sendable {
 
     /// The longest domain that holds the name, with its servers.
     package func match(_ query: UpstreamQuery) -> (domain: String, servers: [String])? {
-        var labels: ArraySlice<Substring> = query.question.name.split(separator: ".")[...]
+        var labels: ArraySlice<Substring> = query.question.name.splitBytes(separator: ".")[...]
         while !servers.isEmpty, !labels.isEmpty {
             let domain: String = labels.joined(separator: ".")
             if let found = servers[domain] { return (domain, found) }

@@ -81,7 +81,7 @@ struct ProxiedPort: Equatable {
         external = service.externalAddresses
         // Users may write blanks around them.
         external.sourceRanges = external.sourceRanges.compactMap { range in
-            IPv4Network(range.split(separator: " ").joined())?.description
+            IPv4Network(range.splitBytes(separator: " ").joined())?.description
         }
         self.protocol = port.protocol.text.lowercased()
         number = port.port

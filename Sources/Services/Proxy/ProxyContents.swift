@@ -1,3 +1,5 @@
+import Base
+
 /// The part of the table `podmesh` that belongs to some Services: their own chains, and their
 /// elements of the shared maps and sets.
 struct ProxyContents {
@@ -6,7 +8,7 @@ struct ProxyContents {
         var name: String
         var type: String
 
-        var isMap: Bool { type.contains(":") }
+        var isMap: Bool { type.containsBytes(":") }
 
         private static let destination: String = "ipv4_addr . inet_proto . inet_service"
         static let services: Self = Self(name: "services", type: "\(destination) : verdict")

@@ -1,3 +1,4 @@
+import Base
 import Gossip
 
 /// What a machine's kernel must know to give Services their addresses.
@@ -62,11 +63,13 @@ package struct DatagramTargets: Sendable, Equatable {
     /// to be deleted, once for each Service port and endpoint.
     package func staleFlows(in listing: String) -> [[String]] {
         var found: Set<[String]> = []
-        for line in listing.split(separator: "\n") {
+        for line in listing.splitBytes(separator: "\n") {
             // Each line describes the client's packets first, then the answers.
-            let words = line.split(separator: " ")
+            let words = line.splitBytes(separator: " ")
             func values(_ name: String) -> [String] {
-                words.filter { $0.hasPrefix(name) }.map { String($0.dropFirst(name.count)) }
+                words.filter { $0.hasBytePrefix(name) }.map {
+                    String($0.dropFirstBytes(name.utf8.count))
+                }
             }
             let sources = values("src=")
             guard let address = values("dst=").first, let port = values("dport=").first,

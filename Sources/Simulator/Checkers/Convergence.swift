@@ -174,7 +174,7 @@ package struct Convergence {
                 }
             }
             let left = machine.runtime.logFolders.sorted().first { folder in
-                !known.contains(String(folder.split(separator: "_").last ?? ""))
+                !known.contains(String(folder.splitBytes(separator: "_").last ?? ""))
             }
             if let left { return "\(machine.name) still has the folder \(left)" }
         }

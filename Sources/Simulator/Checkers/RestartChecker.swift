@@ -27,20 +27,22 @@ package struct RestartChecker {
         let key = "\(uid)/\(container)"
         let before = lives[key] ?? Lives()
         lives[key, default: Lives()].starts += 1
-        guard container.hasPrefix("main") || container.hasPrefix("ruled") else { return nil }
+        guard container.hasBytePrefix("main") || container.hasBytePrefix("ruled") else {
+            return nil
+        }
         for number in 0..<kind.initContainers
         where lives["\(uid)/init-\(number)"]?.hasEndedWell != true {
             return "\(container) of \(pod) runs before init-\(number) has ended well"
         }
         guard before.starts > 0 else { return nil }
-        if container.hasPrefix("ruled") {
+        if container.hasBytePrefix("ruled") {
             guard before.lastExitCode != 42 else { return nil }
             return "\(container) of \(pod) runs again after exit code "
                 + "\(before.lastExitCode.map(String.init) ?? "none")"
         }
         switch kind.policy {
         case "never": return "\(container) of \(pod) runs \(before.starts + 1) times"
-        case "onfailure" where before.hasEndedWell && !container.hasSuffix("-probed"):
+        case "onfailure" where before.hasEndedWell && !container.hasByteSuffix("-probed"):
             return "\(container) of \(pod) runs again, though it has ended well"
         default: return nil
         }
@@ -57,7 +59,7 @@ package struct RestartChecker {
         var initContainers: Int
 
         init?(pod: String) {
-            let words = pod.split(separator: "-")
+            let words = pod.splitBytes(separator: "-")
             guard words.count == 4, words[1].first == "i", let count = Int(words[1].dropFirst()),
                 ["always", "onfailure", "never"].contains(words[0])
             else { return nil }

@@ -68,7 +68,9 @@ struct Watcher: Client {
         let items = (list["items"]?.array ?? []).map { item in
             var item = item
             item["apiVersion"] = list["apiVersion"]
-            item["kind"] = list["kind"]?.string.map { .string(String($0.dropLast("List".count))) }
+            item["kind"] = list["kind"]?.string.map {
+                .string(String($0.dropLastBytes("List".utf8.count)))
+            }
             return item
         }
         violation = changes.difference(of: items, at: revision)

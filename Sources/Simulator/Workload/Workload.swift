@@ -212,7 +212,7 @@ extension World {
         workload.exchanges[ticket] = Workload.Exchange(
             client: client, machine: machine, request: request)
         queue.add(.request(ticket), at: now + Self.clientDelay)
-        if request.query.isEmpty || !request.query.contains("watch=") {
+        if request.query.isEmpty || !request.query.containsBytes("watch=") {
             queue.add(.clientGivesUp(ticket), at: now + Self.clientPatience)
         }
     }

@@ -192,7 +192,7 @@ package struct VirtualRuntime: Sendable {
             return .success(.statistics(statistics))
         case .grpcHealth: return .success(.health(status: "SERVING"))
         case .prepare(let steps):
-            for case .directory(let path, _, _) in steps where path.hasPrefix(Self.podLogRoot) {
+            for case .directory(let path, _, _) in steps where path.hasBytePrefix(Self.podLogRoot) {
                 logFolders.insert(Self.logFolder(path))
             }
             return .success(.done)
@@ -207,7 +207,7 @@ package struct VirtualRuntime: Sendable {
 
     /// The name of the Pod's folder that a path leads into.
     private static func logFolder(_ path: String) -> String {
-        String(path.dropFirst(podLogRoot.count + 1).prefix { $0 != "/" })
+        String(path.dropFirst(podLogRoot.count + 1).prefix(beforeByte: "/"))
     }
 
     /// How long a request takes.
@@ -285,8 +285,10 @@ package struct VirtualRuntime: Sendable {
             state: state, podName: sandbox.podName, podUID: sandbox.podUID,
             program: ContainerProgram(command: wanted.command),
             ignoresTerm: random.chance(knobs.ignoresTerm),
-            csiPaths: wanted.mounts.map(\.hostPath).filter { $0.hasPrefix(CSIMountPoint.root) },
-            dataPaths: wanted.mounts.map(\.hostPath).filter { $0.hasPrefix(LocalDataChecker.root) })
+            csiPaths: wanted.mounts.map(\.hostPath).filter { $0.hasBytePrefix(CSIMountPoint.root) },
+            dataPaths: wanted.mounts.map(\.hostPath).filter {
+                $0.hasBytePrefix(LocalDataChecker.root)
+            })
         return .success(.container(id: id))
     }
 

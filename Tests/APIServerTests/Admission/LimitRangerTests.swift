@@ -41,6 +41,14 @@ struct LimitRangerTests {
         return String(message.dropFirst(prefix.count))
     }
 
+    @Test func `a Pod's own requests default to what its containers get`() throws {
+        var harness = try harness([["type": "Container", "defaultRequest": ["cpu": "100m"]]])
+        var pod = pod(nil)
+        pod[path: ["spec", "resources"]] = ["limits": ["cpu": "2"]]
+        let stored = try harness.expect(.post, pods, pod, code: 201)
+        #expect(stored[path: ["spec", "resources", "requests"]] == ["cpu": "100m"])
+    }
+
     @Test("A container gets the requests and limits that it leaves out, and a note says so")
     func defaults() throws {
         var harness = try harness([

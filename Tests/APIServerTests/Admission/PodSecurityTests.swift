@@ -57,6 +57,16 @@ struct PodSecurityTests {
         ],
     ]
 
+    @Test func `a write to scale brings no warning`() throws {
+        var harness = try harness(["warn": "restricted"])
+        let path = "/apis/apps/v1/namespaces/default/deployments"
+        let created = try harness.run(harness.request(.post, path, Sample.deployment("web")))
+        #expect(created.headers.contains { $0.name == "Warning" })
+        let scale: JSON = ["metadata": ["name": "web"], "spec": ["replicas": 7]]
+        let scaled = try harness.run(harness.request(.put, "\(path)/web/scale", scale))
+        #expect(scaled.code == 200 && scaled.headers.isEmpty)
+    }
+
     @Test("A plain Pod is refused at the level restricted, with every reason")
     func restricted() throws {
         #expect(

@@ -144,6 +144,16 @@ import Testing
         #expect(baskets.objects(in: Array("{}".utf8)) == nil)
     }
 
+    @Test func `a path is authorized as the server will read it`() throws {
+        var harness = try harness()
+        let fruits = "/apis/example.com/v1/namespaces/default/fruits"
+        let dotted = harness.request(.get, "\(fruits)/a%2F..%2F..%2Fbaskets")
+        #expect(try harness.run(dotted).code == 404)
+        let jane = UserInfo(name: "jane", groups: [UserInfo.authenticated])
+        let status = try harness.expect(.get, "\(fruits)/a%2Fseeds", code: 403, user: jane)
+        #expect(status["message"]?.string?.contains("resource \"fruits/seeds\"") == true)
+    }
+
     @Test func `an endpoint may stand in a slice alone`() throws {
         var harness = try harness(isSliced: true)
         let proxied = try proxied(&harness, .get, "/apis/example.com/v1")

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// Annotations that chose the AppArmor profile of a container before there was a field for it.
@@ -10,7 +11,7 @@ enum AppArmorAnnotations {
     /// (`applyAppArmorVersionSkew`).
     static func apply(to pod: inout JSON) {
         guard let annotations = pod["metadata"]?["annotations"],
-            annotations.members.contains(where: { $0.name.hasPrefix(prefix) }),
+            annotations.members.contains(where: { $0.name.hasBytePrefix(prefix) }),
             pod["spec"]?["os"]?["name"] != "windows"
         else { return }
         let path = ["securityContext", "appArmorProfile"]
@@ -34,8 +35,8 @@ enum AppArmorAnnotations {
         case "runtime/default": return ["type": "RuntimeDefault"]
         default:
             let start = "localhost/"
-            guard value.hasPrefix(start), value != start else { return nil }
-            let name = String(value.dropFirst(start.count))
+            guard value.hasBytePrefix(start), value != start else { return nil }
+            let name = String(value.dropFirstBytes(start.utf8.count))
             // What the field would not take is passed over, as it was before there was a field.
             guard name.utf8.count <= 4_095, name.first?.isWhitespace == false,
                 name.last?.isWhitespace == false

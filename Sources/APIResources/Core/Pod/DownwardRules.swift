@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -25,9 +26,9 @@ enum DownwardRules {
             return v.at("fieldPath") { $0.invalid(.string(path), words) }
         }
         guard !path.isEmpty, !fields.contains(path) else { return }
-        if path.hasSuffix("']"), let start = path.firstRange(of: "['") {
-            let key = String(path[start.upperBound...].dropLast(2))
-            return validate(key: key, of: String(path[..<start.lowerBound]), path, &v)
+        if path.hasByteSuffix("']"), let start = path.firstByteIndex(of: "['") {
+            let key = String(path[start...].dropFirstBytes(2).dropLastBytes(2))
+            return validate(key: key, of: String(path[..<start]), path, &v)
         }
         v.at("fieldPath") { v in
             if ofEnvironment.contains(path) || ofVolumes.contains(path) || others.contains(path) {
@@ -64,7 +65,8 @@ enum DownwardRules {
         let resource = reference.text("resource")
         v.at("divisor") { validate(divisor: reference["divisor"], of: resource, &$0) }
         let isHugePages =
-            resource.hasPrefix("limits.hugepages-") || resource.hasPrefix("requests.hugepages-")
+            resource.hasBytePrefix("limits.hugepages-")
+            || resource.hasBytePrefix("requests.hugepages-")
         guard !resource.isEmpty, !isHugePages, !resources.contains(resource) else { return }
         v.at("resource") { $0.notSupported(.string(resource), resources) }
     }
@@ -76,7 +78,7 @@ enum DownwardRules {
     /// Zero stands for none.
     private static func validate(divisor: JSON?, of resource: String, _ v: inout Validation) {
         guard let text = divisor?.string, text != "0", resources.contains(resource) else { return }
-        let name = resource.drop { $0 != "." }.dropFirst()
+        let name = resource.suffix(fromByte: ".").dropFirstBytes()
         guard !(name == "cpu" ? ["1m", "1"] : byteUnits).contains(text) else { return }
         let units = name == "cpu" ? "1m and 1" : byteUnits.joined(separator: ", ")
         let kind = name == "ephemeral-storage" ? "local ephemeral storage" : name

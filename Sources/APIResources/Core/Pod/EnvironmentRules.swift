@@ -73,9 +73,7 @@ extension ContainerRules {
 
     /// Variables are read from files that the Pod's own containers have written.
     private func validate(file source: JSON, _ v: inout Validation) {
-        if source.text("path").hasBackstep {
-            v.at("path") { $0.invalid(source["path"], "must not contain '..'") }
-        }
+        v.at("path") { PodRules.validateNoBackstep(source.text("path"), &$0) }
         let name = source.text("volumeName")
         guard !name.isEmpty else { return }
         v.at("volumeName") { v in

@@ -16,6 +16,7 @@ extension ContainerRules {
                 v.at("name") { $0.notFound(.string(name)) }
             }
             let path = mount.text("mountPath")
+            v.at("mountPath") { PodRules.validateNoNUL(path, &$0) }
             if !path.isEmpty, !paths.insert(path).inserted {
                 v.at("mountPath") { $0.invalid(.string(path), "must be unique") }
             }
@@ -94,6 +95,7 @@ extension ContainerRules {
             }
             v.at("devicePath") { v in
                 if !paths.insert(path).inserted { v.invalid(.string(path), "must be unique") }
+                PodRules.validateNoNUL(path, &v)
                 if path.hasBackstep {
                     v.invalid(.string(path), "can not contain backsteps ('..')")
                 }

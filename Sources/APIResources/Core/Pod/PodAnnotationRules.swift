@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -62,7 +63,7 @@ enum PodAnnotationRules {
     private static func refuseChanges(_ new: JSON, _ old: JSON, _ v: inout Validation) {
         let added = new.members.map { $0.name }.filter { old[$0] == nil }
         for name in old.members.map({ $0.name }) + added where new[name] != old[name] {
-            let isAppArmor = name.hasPrefix(AppArmorAnnotations.prefix)
+            let isAppArmor = name.hasBytePrefix(AppArmorAnnotations.prefix)
             guard isAppArmor || name == mirror else { continue }
             let change = old[name] == nil ? "add" : "remove or update"
             let kind = isAppArmor ? "AppArmor annotations" : "mirror pod annotation"

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -30,7 +31,7 @@ enum PodResourceRules {
         let sums = Pod(["spec": spec]).containerTotal(list)
         for (name, value) in amounts.members {
             // Each container may be allowed as much as the Pod of what can be taken back.
-            guard list == "requests" || name.hasPrefix("hugepages-"),
+            guard list == "requests" || name.hasBytePrefix("hugepages-"),
                 let amount = value.quantity, let sum = sums[name], sum.quantity > amount
             else { continue }
             v.at(key: name) {

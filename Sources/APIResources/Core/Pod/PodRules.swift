@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -146,7 +147,7 @@ package enum PodRules {
     /// The root of all domains is written as a dot, which others may end with.
     private static func validate(search: String, _ v: inout Validation) {
         guard search != "." else { return }
-        let domain = search.hasSuffix(".") ? String(search.dropLast()) : search
+        let domain = search.hasByteSuffix(".") ? String(search.dropLastBytes()) : search
         v.check(domain, is: .searchDomain)
     }
 

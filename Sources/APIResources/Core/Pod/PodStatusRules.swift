@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -140,7 +141,7 @@ enum PodStatusRules {
             v.check(address, is: .ipAddress)
             if !seen.insert(address).inserted { v.duplicate(entry) }
         }
-        let later = addresses.filter { $0.contains(":") }.count
+        let later = addresses.filter { $0.containsBytes(":") }.count
         if later > 1 || addresses.count - later > 1 {
             v.at(list) {
                 $0.invalid(

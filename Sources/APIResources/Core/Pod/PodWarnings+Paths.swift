@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -12,7 +13,7 @@ extension PodWarnings {
 
         var text: String { quotedText(path) + (source.isEmpty ? "" : " (\(source))") }
 
-        func isAbove(_ other: File) -> Bool { (other.path + "/").hasPrefix(path + "/") }
+        func isAbove(_ other: File) -> Bool { (other.path + "/").hasBytePrefix(path + "/") }
     }
 
     mutating func lookAtPaths() {
@@ -63,7 +64,7 @@ extension PodWarnings {
 
     private static func trimmed(_ path: String) -> String {
         var path = path
-        while path.hasSuffix("/") { path.removeLast() }
+        while path.hasByteSuffix("/") { path.unicodeScalars.removeLast() }
         return path
     }
 

@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -13,15 +14,17 @@ extension PodAnnotationRules {
     static func validateProfiles(_ pod: JSON, _ v: inout Validation) {
         let annotations = (pod["metadata"]?["annotations"] ?? [:]).members
         let areContainersNamed = annotations.contains {
-            $0.name.hasPrefix(AppArmorAnnotations.prefix)
+            $0.name.hasBytePrefix(AppArmorAnnotations.prefix)
         }
         let containers = areContainersNamed ? containerNames(of: pod["spec"] ?? [:]) : []
         for (name, value) in annotations {
             let text = value.string ?? ""
-            let isKnown = text.hasPrefix(local) || ["runtime/default", "unconfined"].contains(text)
+            let isKnown =
+                text.hasBytePrefix(local) || ["runtime/default", "unconfined"].contains(text)
             v.at("annotations") { v in
-                if name.hasPrefix(AppArmorAnnotations.prefix) {
-                    let container = String(name.dropFirst(AppArmorAnnotations.prefix.count))
+                if name.hasBytePrefix(AppArmorAnnotations.prefix) {
+                    let container = String(
+                        name.dropFirstBytes(AppArmorAnnotations.prefix.utf8.count))
                     v.at(key: name) { v in
                         if !containers.contains(container) {
                             v.invalid(.string(container), "container not found")
@@ -30,7 +33,7 @@ extension PodAnnotationRules {
                             v.invalid(value, "invalid AppArmor profile name: \(quotedText(text))")
                         }
                     }
-                } else if name == seccomp || name.hasPrefix(seccompOfContainers) {
+                } else if name == seccomp || name.hasBytePrefix(seccompOfContainers) {
                     guard !isKnown, text != "docker/default" else { return }
                     v.at(name) { $0.invalid(value, "must be a valid seccomp profile") }
                 }
@@ -66,7 +69,7 @@ extension PodAnnotationRules {
         guard let value = annotation?.string, let profile = security?["\(system)Profile"] else {
             return
         }
-        let isLocal = value.hasPrefix(local)
+        let isLocal = value.hasBytePrefix(local)
         let type = isLocal ? "Localhost" : value == "unconfined" ? "Unconfined" : "RuntimeDefault"
         let words = "in annotation and field must match"
         v.at(["securityContext", "\(system)Profile"]) { v in

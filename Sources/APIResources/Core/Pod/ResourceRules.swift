@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -18,7 +19,7 @@ enum ResourceRules {
                     v.at(key: name) { v in
                         ResourceNames.validate(name, of: owner, &v)
                         QuantityRules.validate(value, of: name, &v)
-                        if name.hasPrefix(hugePages) { validate(pages: value, of: name, &v) }
+                        if name.hasBytePrefix(hugePages) { validate(pages: value, of: name, &v) }
                     }
                 }
                 if list == "requests" {
@@ -26,7 +27,7 @@ enum ResourceRules {
                 }
                 if name == "cpu" || name == "memory" {
                     hasOthers = true
-                } else if name.hasPrefix(hugePages) {
+                } else if name.hasBytePrefix(hugePages) {
                     hasHugePages = true
                 }
             }
@@ -37,7 +38,7 @@ enum ResourceRules {
     /// Pages are given out whole; their name ends with their size.
     private static func validate(pages value: JSON, of name: String, _ v: inout Validation) {
         guard let amount = value.quantity else { return }
-        let size = Quantity(String(name.dropFirst(hugePages.count))) ?? .zero
+        let size = Quantity(String(name.dropFirstBytes(hugePages.utf8.count))) ?? .zero
         guard size <= .zero || amount.milli % size.milli != 0 else { return }
         v.invalid(
             value,
@@ -83,7 +84,7 @@ enum PortName {
         if !bytes.contains(where: { (97...122).contains($0) }) {
             faults.append("must contain at least one letter (a-z)")
         }
-        if name.contains("--") { faults.append("must not contain consecutive hyphens") }
+        if name.containsBytes("--") { faults.append("must not contain consecutive hyphens") }
         if bytes.first == 45 || bytes.last == 45 {
             faults.append("must not begin or end with a hyphen")
         }

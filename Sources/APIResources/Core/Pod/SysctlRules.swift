@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 
 /// Kernel parameters that a Pod sets for itself (`validateSysctls`).
@@ -31,9 +32,10 @@ enum SysctlRules {
     /// The field by which a Pod shares the namespace that a parameter is of; nil for other ones.
     private static func namespace(of name: String) -> String? {
         let name = String(name.map { $0 == "/" ? "." : $0 })
-        if name.hasPrefix("net.") { return "hostNetwork" }
+        if name.hasBytePrefix("net.") { return "hostNetwork" }
         let prefixes = ["kernel.shm", "kernel.msg", "fs.mqueue."]
-        return name == "kernel.sem" || prefixes.contains(where: name.hasPrefix) ? "hostIPC" : nil
+        return name == "kernel.sem" || prefixes.contains(where: name.hasBytePrefix)
+            ? "hostIPC" : nil
     }
 
     /// Segments between dots or slashes: small letters, digits, and `-` or `_` inside.

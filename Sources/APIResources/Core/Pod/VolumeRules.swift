@@ -1,5 +1,6 @@
 import APISchema
 import APITypes
+import Base
 import JSON
 import Objects
 
@@ -63,9 +64,7 @@ extension PodRules {
                 v.at("spec") { StorageRules.validateClaim(template["spec"] ?? [:], &$0) }
             }
         case "hostPath":
-            if content.text("path").hasBackstep {
-                v.at("path") { $0.invalid(content["path"], "must not contain '..'") }
-            }
+            v.at("path") { validateNoBackstep(content.text("path"), &$0) }
         case "emptyDir":
             if let limit = content["sizeLimit"]?.quantity, limit < .zero {
                 v.at("sizeLimit") {
@@ -147,15 +146,25 @@ extension PodRules {
 
     /// A path that stays below where it begins (`validateLocalDescendingPath`).
     static func validateDescendingPath(_ path: String, _ v: inout Validation) {
-        if path.hasPrefix("/") { v.invalid(.string(path), "must be a relative path") }
-        if path.hasBackstep { v.invalid(.string(path), "must not contain '..'") }
+        if path.hasBytePrefix("/") { v.invalid(.string(path), "must be a relative path") }
+        validateNoBackstep(path, &v)
+    }
+
+    static func validateNoBackstep(_ path: String, _ v: inout Validation) {
+        if path.hasBackstep { v.invalid(.string(path), RelativePath.Fault.parent.rawValue) }
+        validateNoNUL(path, &v)
+    }
+
+    /// Go's system calls fail on a NUL, so Kubernetes need not check this. C's cut the path there.
+    static func validateNoNUL(_ path: String, _ v: inout Validation) {
+        if path.containsNUL { v.invalid(.string(path), RelativePath.Fault.nul.rawValue) }
     }
 
     /// As ``validateDescendingPath(_:_:)``, and none of the names that kubelets give to files of
     /// their own (`ValidateLocalNonReservedPath`).
     static func validateRelativePath(_ path: String, _ v: inout Validation) {
         validateDescendingPath(path, &v)
-        if path.hasPrefix(".."), !path.hasBackstep {
+        if path.hasBytePrefix(".."), !path.hasBackstep {
             v.invalid(.string(path), "must not start with '..'")
         }
     }
@@ -164,6 +173,6 @@ extension PodRules {
 extension String {
     /// Whether one of the path's parts is `..`.
     var hasBackstep: Bool {
-        utf8.contains(UInt8(ascii: ".")) && split(separator: "/").contains("..")
+        utf8.contains(UInt8(ascii: ".")) && splitBytes(separator: "/").contains("..")
     }
 }

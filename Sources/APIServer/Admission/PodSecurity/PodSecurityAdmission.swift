@@ -9,6 +9,7 @@ extension AdmissionPlugin {
     static let podSecurity = AdmissionPlugin(
         resources: Array(Evaluation.templatePaths.keys),
         validate: { write, evaluation throws(StatusError) in
+            guard !evaluation.isScaling else { return }
             if write.target.resource == .pods, let old = write.old,
                 !Evaluation.isSignificantForSecurity(write.document, old)
             { return }

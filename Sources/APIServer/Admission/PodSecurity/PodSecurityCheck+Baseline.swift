@@ -1,5 +1,6 @@
 import APIResources
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -13,8 +14,8 @@ extension PodSecurityCheck {
         var values = values(of: ["appArmorProfile", "type"]).filter { !isAllowed($0) }
         let forbidden = annotations.members.filter { name, value in
             let text = value.string ?? ""
-            return name.hasPrefix("container.apparmor.security.beta.kubernetes.io/")
-                && !text.isEmpty && text != "runtime/default" && !text.hasPrefix("localhost/")
+            return name.hasBytePrefix("container.apparmor.security.beta.kubernetes.io/")
+                && !text.isEmpty && text != "runtime/default" && !text.hasBytePrefix("localhost/")
         }.map { "\($0.name)=\(quotedText($0.value.string ?? ""))" }.sorted()
         if !forbidden.isEmpty {
             setters.append(Self.plural("annotation", forbidden.count))
@@ -219,7 +220,7 @@ extension PodSecurityCheck {
         let forbidden = names.sorted().filter { name in
             guard let value = annotations[name]?.string else { return false }
             return !["runtime/default", "docker/default"].contains(value)
-                && !value.hasPrefix("localhost/")
+                && !value.hasBytePrefix("localhost/")
         }.map { "\($0)=\(quotedText(annotations.text($0)))" }
         return forbidden.isEmpty
             ? nil

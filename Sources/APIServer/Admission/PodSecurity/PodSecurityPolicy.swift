@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -40,7 +41,7 @@ struct PodSecurityPolicy: Sendable, Equatable {
 
     init(labels: JSON?) {
         guard let labels = labels?.object else { return }
-        guard labels.contains(where: { $0.name.hasPrefix(Self.prefix) }) else { return }
+        guard labels.contains(where: { $0.name.hasBytePrefix(Self.prefix) }) else { return }
         read("enforce", labels, \.enforce)
         read("audit", labels, \.audit)
         read("warn", labels, \.warn)
@@ -65,7 +66,7 @@ struct PodSecurityPolicy: Sendable, Equatable {
         }
         guard let text = labels["\(Self.prefix)\(mode)-version"]?.string, text != "latest"
         else { return }
-        let digits = text.hasPrefix("v1.") ? text.dropFirst(3) : ""
+        let digits = text.hasBytePrefix("v1.") ? text.dropFirstBytes(3) : ""
         if let minor = Int(digits), String(minor) == digits, minor >= 0 {
             self[keyPath: target].minor = minor
         } else {

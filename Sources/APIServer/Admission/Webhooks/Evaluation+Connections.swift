@@ -1,5 +1,6 @@
 import APIResources
 import APISchema
+import Base
 import JSON
 import Objects
 
@@ -44,7 +45,7 @@ extension Evaluation {
         var options = Self.options(of: target)
         options["path"] = .string(proxied.path)
         let wanted = try admitted(options, target).text("path")
-        proxied.path = wanted.hasPrefix("/") ? wanted : "/" + wanted
+        proxied.path = wanted.hasBytePrefix("/") ? wanted : "/" + wanted
         return .proxy(proxied)
     }
 

@@ -27,7 +27,7 @@ struct WebhookResponse {
         try check(
             version == "admission.k8s.io/v1" && kind == "AdmissionReview",
             "expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got "
-                + "\(version.contains("/") ? version : "/" + version), Kind=\(kind)")
+                + "\(version.containsBytes("/") ? version : "/" + version), Kind=\(kind)")
         let hasPatch = !response.text("patch").isEmpty
         let hasType = !response.text("patchType").isEmpty
         if webhook.isMutating {

@@ -1,4 +1,5 @@
 import Foundation
+import HostFacts
 import HostSystem
 import Kubelet
 import TestSupport

@@ -1,4 +1,6 @@
+import Base
 import Glibc
+import HostSystem
 package import Kubelet
 
 extension MachineFacts {
@@ -21,7 +23,7 @@ extension MachineFacts {
         // In a mixed layout the hierarchies are folders below.
         facts.hasUnifiedCgroups = !line("/sys/fs/cgroup/cgroup.controllers").isEmpty
         // The group above all others never has the file, so this process's own one tells.
-        let ownGroup = line("/proc/self/cgroup").dropFirst("0::".count)
+        let ownGroup = line("/proc/self/cgroup").dropFirstBytes("0::".utf8.count)
         facts.hasSwapLimits = facts.hasUnifiedCgroups
             && file("/sys/fs/cgroup\(ownGroup)/memory.swap.max") != nil
         facts.swapBytes = (MachineStatistics.fields("/proc/meminfo")["SwapTotal:"]?.first ?? 0)
@@ -58,8 +60,8 @@ extension MachineFacts {
 
     /// The value of PRETTY_NAME (os-release(5)).
     static func osImage(_ release: String) -> String {
-        for line in release.split(separator: "\n") where line.hasPrefix("PRETTY_NAME=") {
-            let value = line.dropFirst("PRETTY_NAME=".count)
+        for line in release.splitBytes(separator: "\n") where line.hasBytePrefix("PRETTY_NAME=") {
+            let value = line.dropFirstBytes("PRETTY_NAME=".utf8.count)
             return value.filter { $0 != "\"" && $0 != "'" }
         }
         return "Linux"
@@ -76,7 +78,7 @@ extension MachineFacts {
     private static func file(_ path: String) -> String? { try? SystemFile.text(of: path) }
 
     private static func line(_ path: String) -> String {
-        file(path)?.split(separator: "\n").first.map(String.init) ?? ""
+        file(path)?.splitBytes(separator: "\n").first.map(String.init) ?? ""
     }
 
     /// The text in a fixed field of a C structure.

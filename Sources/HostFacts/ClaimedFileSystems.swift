@@ -1,3 +1,4 @@
+import HostSystem
 package import Kubelet
 import NIOConcurrencyHelpers
 package import Objects

@@ -1,5 +1,6 @@
 import Base
 import Glibc
+import HostSystem
 package import Kubelet
 
 extension MachineStatistics {
@@ -20,7 +21,7 @@ extension MachineStatistics {
         result.processesMax = [
             "/proc/sys/kernel/pid_max", "/proc/sys/kernel/threads-max",
         ].compactMap { Int64(words($0).first ?? "") }.min() ?? 0
-        let tasks = words("/proc/loadavg").dropFirst(3).first?.split(separator: "/").last
+        let tasks = words("/proc/loadavg").dropFirst(3).first?.splitBytes(separator: "/").last
         result.processes = tasks.flatMap { Int64($0) } ?? 0
         result.nodeFileSystem = FileSystem(of: pods)
         result.imageFileSystem = FileSystem(of: images)
@@ -40,8 +41,8 @@ extension MachineStatistics {
 
     package static func fields(in text: String) -> [String: [Int64]] {
         var result: [String: [Int64]] = [:]
-        for line in text.split(separator: "\n") {
-            let words = line.split(separator: " ")
+        for line in text.splitBytes(separator: "\n") {
+            let words = line.splitBytes(separator: " ")
             guard let first = words.first else { continue }
             result[String(first)] = words.dropFirst().compactMap { Int64($0) }
         }
@@ -73,8 +74,8 @@ extension MachineStatistics.Interface {
     /// loopback is nobody's traffic, and a Pod's interface has another end on the machine.
     package static func all(in text: String) -> [Self] {
         MachineStatistics.fields(in: text).compactMap { field, numbers in
-            guard field.hasSuffix(":"), numbers.count >= 12, field != "lo:",
-                !field.hasPrefix("veth")
+            guard field.hasByteSuffix(":"), numbers.count >= 12, field != "lo:",
+                !field.hasBytePrefix("veth")
             else { return nil }
             var interface = Self(name: String(field.dropLast()))
             interface.received = Traffic(numbers[0..<4])

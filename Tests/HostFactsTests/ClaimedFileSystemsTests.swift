@@ -1,4 +1,5 @@
 import Dispatch
+import HostFacts
 import HostSystem
 import Kubelet
 import Objects

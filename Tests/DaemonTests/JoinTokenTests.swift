@@ -1,0 +1,29 @@
+import APIServer
+import Base
+import Daemon
+import JSON
+import Objects
+import Testing
+
+@Suite struct JoinTokenTests {
+    @Test(arguments: [
+        ("authentication", false, nil), ("signing", false, 401), ("authentication", true, 401),
+    ])
+    func `a token admits a node only if it is for authentication, and not deleted`(
+        usage: String, isDeleted: Bool, code: Int?
+    ) throws {
+        var machine = try OneMachine()
+        for _ in 0..<10 { machine.wake(after: .milliseconds(20)) }
+        let secrets = "/api/v1/namespaces/kube-system/secrets"
+        let token = """
+            {"metadata":{"name":"bootstrap-token-abcdef","finalizers":["example.com/hold"]},
+             "type":"bootstrap.kubernetes.io/token","stringData":{"token-id":"abcdef",
+             "token-secret":"0123456789abcdef","usage-bootstrap-\(usage)":"true"}}
+            """
+        machine.request(.post, secrets, body: token)
+        if isDeleted { machine.request(.delete, "\(secrets)/bootstrap-token-abcdef") }
+        let name = try #require(MachineName("machine-2"))
+        let rejection = machine.core.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in true }
+        #expect(rejection?.code == code)
+    }
+}
