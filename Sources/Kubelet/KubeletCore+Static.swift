@@ -44,7 +44,8 @@ extension KubeletCore {
     /// The UID under which the machine has the Pod that the API knows by this one.
     func ownUID(of uid: String) -> String {
         guard pods[uid] == nil else { return uid }
-        return statics.mirrors.values.first { $0.uid == uid }?.mirroredUID ?? uid
+        // Not by the annotation of a mirror Pod, which a tenant can set to any Pod's UID.
+        return pods.first { $0.value.mirrorUID == uid }?.key ?? uid
     }
 
     /// Ends what is no longer wanted, starts what is, and makes the mirrors follow.

@@ -106,10 +106,14 @@ struct VerbsHarness {
     }
 
     mutating func write(_ write: ObjectWrite, by part: String = "tester") throws -> WriteResult {
+        try self.write(write, as: .system(part))
+    }
+
+    mutating func write(_ write: ObjectWrite, as user: UserInfo) throws -> WriteResult {
         var answers: WebhookAnswers?
         while true {
             switch api.handle(
-                write, by: .system(part), snapshot: store.snapshot, at: wall, after: answers)
+                write, by: user, snapshot: store.snapshot, at: wall, after: answers)
             {
             case .ask(let calls, let open): answers = try ask(calls, open)
             case .done(let result):

@@ -63,6 +63,29 @@ import Testing
         expectRejection(world, saying: "invalid user id (\(user))")
     }
 
+    @Test func `a forged mirror Pod does not reach the streams of another Pod`() {
+        let world = start([:])
+        var forged = makePod("forged")
+        forged["metadata"]?["annotations"] = ["kubernetes.io/config.mirror": "uid-web"]
+        world.apply(forged)
+        #expect(world.core.hasPod(Pod(forged).key))
+        for name in ["web", ""] {
+            let targets = ["uid-web", "uid-forged"].map {
+                world.core.streamTarget(podUID: $0, container: name, isPrevious: false)
+            }
+            #expect(targets.map { $0 != nil } == [true, false])
+        }
+    }
+
+    @Test func `a Pod of the API cannot pass for a static Pod`() {
+        let world = World()
+        var forged = makePod()
+        forged["metadata"]?["annotations"] = ["kubernetes.io/config.source": "http"]
+        world.apply(forged)
+        world.run(for: .seconds(1))
+        #expect(world.sandboxes.map { $0.annotations["kubernetes.io/config.source"] } == ["api"])
+    }
+
     @Test func `every sandbox has the default seccomp profile`() {
         #expect(start([:]).sandboxes.map(\.security.seccomp) == [.runtimeDefault])
     }

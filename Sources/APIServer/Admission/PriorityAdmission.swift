@@ -59,8 +59,8 @@ extension Evaluation {
     }
 
     /// Whether the machine's own kubelet tells of a static Pod.
-    private func isOwnMirror(_ document: JSON) -> Bool {
-        !options.isOfClient
+    func isOwnMirror(_ document: JSON) -> Bool {
+        !options.isOfClient && user.isMachine
             && document["metadata"]?["annotations"]?["kubernetes.io/config.mirror"] != nil
     }
 

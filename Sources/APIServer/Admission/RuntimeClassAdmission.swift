@@ -17,9 +17,7 @@ extension AdmissionPlugin {
 extension Evaluation {
     func admitRuntimeClass(_ document: inout JSON, _ target: ResourceTarget) throws(StatusError) {
         // A mirror Pod shows what already runs.
-        guard document["metadata"]?["annotations"]?["kubernetes.io/config.mirror"] == nil else {
-            return
-        }
+        guard !isOwnMirror(document) else { return }
         func refuse(_ why: String) -> StatusError {
             StatusError.forbidden(target.resource, target.name ?? "", "pod rejected: \(why)")
         }

@@ -64,7 +64,7 @@ extension Evaluation {
             throw refuse("reference service accounts")
         }
         // What a machine runs already, its own kubelet tells of in any case.
-        guard options.isOfClient else { return }
+        guard !isOwnMirror(pod.json) else { return }
         guard PodReferences(pod).names(of: "secrets").isEmpty else {
             throw refuse("reference secrets")
         }

@@ -12,6 +12,7 @@ struct ContainerBuilder {
     let users: UserRange?
     let cgroupPath: String?
     let reservedDevices: String?
+    let isStatic: Bool
 
     private var podSecurity: JSON { pod.spec["securityContext"] ?? [:] }
 
@@ -26,7 +27,7 @@ struct ContainerBuilder {
         result.labels = pod.metadata.labels.merging(PodLabels.labels(of: pod)) { $1 }
         result.annotations = pod.metadata.annotations
         result.annotations[PodLabels.configurationSource] =
-            pod.metadata.annotations[PodLabels.configurationSource] ?? "api"
+            isStatic ? pod.metadata.annotations[PodLabels.configurationSource] : "api"
         result.annotations[PodLabels.gracePeriod] = String(pod.terminationGracePeriodSeconds)
         // In place of whatever the Pod's own annotations say.
         result.annotations[PodLabels.users] = users?.text

@@ -256,7 +256,7 @@ struct PodLifecycle: Sendable {
         ContainerBuilder(
             pod: grantedPod, configuration: turn.configuration, paths: paths,
             machine: turn.machine, sources: turn.sources, users: turn.users, cgroupPath: cgroup,
-            reservedDevices: turn.devices.annotation(of: uid))
+            reservedDevices: turn.devices.annotation(of: uid), isStatic: isStatic)
     }
 
     private mutating func clearStrays(_ turn: inout PodTurn) {

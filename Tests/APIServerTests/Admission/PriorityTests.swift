@@ -50,7 +50,9 @@ struct PriorityTests {
         mirror[path: ["metadata", "namespace"]] = "default"
         #expect(throws: StatusError.self) { try harness.write(.create(.pods, mirror)).get() }
         mirror[path: ["metadata", "annotations"]] = ["kubernetes.io/config.mirror": "h"]
-        let made = try harness.write(.create(.pods, mirror)).get()
+        // A controller copies the annotation from a tenant's template.
+        #expect(throws: StatusError.self) { try harness.write(.create(.pods, mirror)).get() }
+        let made = try harness.write(.create(.pods, mirror), as: .machine("n")).get()
         #expect(made["spec"]?["priority"] == 2_000_001_000)
     }
 

@@ -29,6 +29,17 @@ struct RuntimeClassTests {
         try harness.expect(.post, pods, pod("q", class: "fast"), code: 403)
     }
 
+    @Test("Only a node's own mirror Pod needs no class")
+    func mirrors() throws {
+        var harness = try VerbsHarness()
+        var mirror = pod("p", class: "fast")
+        mirror[path: ["spec", "nodeName"]] = "n"
+        mirror[path: ["metadata", "namespace"]] = "default"
+        mirror[path: ["metadata", "annotations"]] = ["kubernetes.io/config.mirror": "h"]
+        try harness.expect(.post, pods, mirror, code: 403)
+        _ = try harness.write(.create(.pods, mirror), as: .machine("n")).get()
+    }
+
     @Test("A class gives its Pods their overhead and the Nodes that have it")
     func gifts() throws {
         var harness = try VerbsHarness()
