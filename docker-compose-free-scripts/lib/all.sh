@@ -1,5 +1,6 @@
 # Everything that a script about machines needs. $scripts must be set.
 . "$scripts/lib/common.sh"
+. "$scripts/lib/cache.sh"
 . "$scripts/lib/record.sh"
 . "$scripts/lib/switch.sh"
 . "$scripts/lib/cgroups.sh"

@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
-# Biome, the linter and formatter of the dashboard's page. Sourced after common.sh.
+# Biome, the linter and formatter of the dashboard's page. Sourced after common.sh and cache.sh.
 
 biome_version=2.4.10
-biome=$root/.build/biome/$biome_version/bin/biome
+biome=$cache/biome/$biome_version/bin/biome
 
 # make_biome: installs conda-forge's build as $biome, unless that is there.
 make_biome() {

@@ -1,43 +1,93 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # Builds podmesh and its tests. Sourced after common.sh.
 
+# shellcheck source=/dev/null
+. "$scripts/lib/cache.sh"
+
+# "release", or "quick": that leaves out the optimizer for the targets that were edited since the
+# last release build, and for those that use them. Each has its directory in .build.
+flavor=release
+test_program=podmeshPackageTests.xctest
+
 # swift_release SUBCOMMAND ARGUMENT…: every script passes the same options, because SwiftPM
-# rebuilds everything when one differs. PODMESH_BUILD names a directory for SwiftPM outside the
-# checkout; it serves one checkout at a time.
+# rebuilds everything when one differs.
 swift_release() {
     subcommand=$1
     shift
-    [ "$subcommand" != test ] || set -- --disable-testable-imports "$@"
-    if [ -n "${PODMESH_BUILD:-}" ]; then
-        set -- --scratch-path "$PODMESH_BUILD" "$@"
-        mkdir -p "$root/.build"
-        ln -sfn "$PODMESH_BUILD/release" "$root/.build/release"
-    fi
-    (cd "$root" && swift "$subcommand" --configuration release -debug-info-format none "$@")
+    # Else SwiftPM lists a package's traits in random order, and takes that for other options.
+    SWIFT_DETERMINISTIC_HASHING=1 swift "$subcommand" --configuration release \
+        -debug-info-format none "$@"
 }
 
-# logged FILE COMMAND…: shows the output of the command and copies it to the file.
+# logged FILE COMMAND…: shows the output of the command and copies it to the file. Paths in the
+# mirror become relative, so that they lead to the checkout's files.
 logged() {
     log=$1
     shift
     mkdir -p "${log%/*}"
-    rm -f "$log.passed"
-    { "$@" 2>&1 && touch "$log.passed"; } | tee "$log"
-    [ -e "$log.passed" ]
+    echo 1 >"$log.status"
+    { "$@" 2>&1 && echo 0 >"$log.status" || echo $? >"$log.status"; } |
+        sed --unbuffered "s|$mirror/||g" | tee "$log"
+    return "$(cat "$log.status")"
 }
 
 # Filters paths: keeps those that the linters check.
 not_exempt() { grep --invert-match --line-regexp --fixed-strings --file "$root/.ci/lint-exempt"; }
 
-# Builds the programs and the tests. A compiler warning in a source file that is not exempt is an
-# error; the compiler itself can only say so for whole targets.
-build_tests() {
-    # `swift build --build-tests` would compile every library again, for @testable imports.
-    logged "$root/.build/build.log" swift_release test --quiet --skip . ||
-        fail "the build failed"
-    warned=$(sed -n "s|^$root/\(Sources/[^:]*\):[0-9:]* warning: .*|\1|p" "$root/.build/build.log" |
-        sort --unique | not_exempt) || return 0
+# The source files, not exempt, of which the last build warned.
+warned() {
+    sed -n 's|^\(Sources/[^:]*\):[0-9:]* warning: .*|\1|p' "$root/.build/build.log" |
+        sort --unique | not_exempt
+}
+
+# build PROGRAMS SUBCOMMAND ARGUMENT…: runs SwiftPM in the cache, one build at a time, and copies
+# the programs to .build/$flavor.
+build() (
+    programs=$1
+    shift
+    mkdir -p "$mirror" || fail "cannot write the build cache; set PODMESH_BUILD to another directory"
+    exec 9>"$cache/lock"
+    flock --nonblock 9 || { say "waiting for another build in $cache" && flock 9; }
+    remove_stale_products
+    synchronize >>"$cache/edited"
+    if [ "$flavor" = release ]; then
+        rm "$cache/edited"
+    else
+        PODMESH_UNOPTIMIZED=$(sort --unique "$cache/edited" | xargs)
+        export PODMESH_UNOPTIMIZED
+    fi
+    touch "$cache/building"
+    sync "$cache"
+    cd "$mirror" || exit
+    status=0
+    logged "$root/.build/build.log" swift_release "$@" || status=$?
     # The next build compiles them again, and repeats the warnings.
-    (cd "$root" && echo "$warned" | xargs touch)
-    fail "fix the compiler warnings in: $warned"
+    warned | xargs --no-run-if-empty touch
+    # Any other status is that of a signal.
+    [ "$status" -gt 1 ] || { sync --file-system "$cache" && rm "$cache/building"; }
+    [ "$status" = 0 ] || fail "the build failed"
+    # SwiftPM, run in the checkout, makes this a link.
+    [ ! -L "$root/.build/$flavor" ] || rm "$root/.build/$flavor"
+    for program in $programs; do
+        install -D --compare --target-directory "$root/.build/$flavor" "$products/$program"
+    done
+)
+
+# build_program NAME
+build_program() {
+    if [ -t 1 ]; then quiet=; else quiet=--quiet; fi
+    build "$1" build --product "$1" $quiet
+}
+
+# Builds the programs and the tests, or those of them that PODMESH_TEST_TARGET names. A compiler
+# warning in a source file that is not exempt is an error; the compiler itself can only say so for
+# whole targets.
+build_tests() {
+    wanted=$test_program
+    for target in ${PODMESH_TEST_TARGET:-podmesh podmesh-fuzz}; do
+        case $target in podmesh*) wanted="$wanted $target" ;; esac
+    done
+    # `swift build --build-tests` would compile every library again, for @testable imports.
+    build "$wanted" test --disable-testable-imports --quiet --skip .
+    [ -z "$(warned)" ] || fail "fix the compiler warnings in: $(warned)"
 }

@@ -3,10 +3,11 @@
 # make_clients: installs them from PyPI into a folder of their own.
 make_clients() {
     wanted=$root/Tests/JourneyTests/Clients/requirements.txt
-    clients=$root/.build/clients
+    link_cached clients "$(python3 -VV && cksum <"$wanted")"
+    clients=$cache/clients
     cmp --silent "$wanted" "$clients/requirements.txt" && return 0
     say "installing kubectl and the Python clients"
-    python3 -m venv --clear "$clients"
+    python3 -m venv "$clients"
     "$clients/bin/pip" install --quiet --disable-pip-version-check --requirement "$wanted"
     cp "$wanted" "$clients/requirements.txt"
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
-# The notices of other projects' code in the package. Sourced after common.sh.
+# The notices of other projects' code in the package. Sourced after common.sh and cache.sh.
 
 heading() { printf '\n======== %s ========\n\n' "$1"; }
 
@@ -29,7 +29,7 @@ package_notices() {
 
 collect_notices() {
     say "podmesh is built with the following software."
-    for directory in "${PODMESH_BUILD:-$root/.build}"/checkouts/*; do
+    for directory in "$mirror"/.build/checkouts/*; do
         package_notices "$directory"
     done
     resources=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')

@@ -1,10 +1,11 @@
 # containerd 2 with a crun and an nft of its time, for the tests of what Debian 12's cannot do,
 # and a registry. They come from Debian 14, and are unpacked into a folder, so that no service of
-# theirs begins to run on the computer. Sourced after common.sh.
+# theirs begins to run on the computer. Sourced after common.sh and cache.sh.
 
 # make_newer_runtime: fills the folder that PODMESH_RUNTIME can name.
 make_newer_runtime() {
-    runtime=$root/.build/newer-runtime
+    link_cached newer-runtime "$(cksum <"$scripts/lib/runtime.sh")"
+    runtime=$cache/newer-runtime
     [ -e "$runtime/usr/sbin/nft" ] && return 0
     say "fetching containerd 2"
     unpack_debian forky "$runtime.new" containerd crun libc6 libblake3-0 libjson-c5 \
@@ -16,8 +17,8 @@ make_newer_runtime() {
         patchelf --set-interpreter "$libraries/$loader" --force-rpath --set-rpath "$libraries" \
             "$new/usr/$program"
     done
-    remove_tree "$runtime"
-    mv "$new" "$runtime"
+    mv "$new/usr" "$runtime"
+    remove_tree "$new"
 }
 
 # unpack_debian SUITE DIRECTORY PACKAGE…: without their dependencies.
