@@ -44,9 +44,9 @@ extension JourneyTests {
             try await write(map("addon-a") + map("addon-b"))
             try await expect("the file is applied", both)
 
-            try await cluster.kubectl(
+            try await cluster.change(
                 "patch", "configmap", "addon-a", "--patch", #"{"data": {"key": "edited"}}"#)
-            try await cluster.kubectl("delete", "configmap", "addon-b", "--wait=false")
+            try await cluster.change("delete", "configmap", "addon-b", "--wait=false")
             try await expect("the objects are repaired", both)
 
             try await write("kind: ConfigMap\nmetadata: name: broken")
@@ -68,7 +68,7 @@ extension JourneyTests {
                 ).errors.contains("NotFound")
             }
             try await expect("its object stays", [both[0]])
-            try await cluster.kubectl("delete", "configmap", "addon-a")
+            try await cluster.change("delete", "configmap", "addon-a")
         }
     }
 }

@@ -22,7 +22,7 @@ extension JourneyTests {
         init() async throws {
             try await cluster.onHost("registry start; registry throttle off")
             try await cluster.settle()
-            try await cluster.kubectl("delete", "validatingwebhookconfigurations", "--all")
+            try await cluster.change("delete", "validatingwebhookconfigurations", "--all")
             try await cluster.removePods()
         }
 
@@ -178,7 +178,8 @@ extension JourneyTests {
             try await eventually("the node is lost") {
                 try await cluster.readiness()[victim] == "tainted"
             }
-            try await eventually(within: .seconds(5), "there is a replacement") {
+            // A call to the webhook would take its whole timeout.
+            try await eventually(within: .seconds(25), "there is a replacement") {
                 try await cluster.pods("app=hook").count == 2
             }
         }

@@ -31,10 +31,8 @@ extension JourneyTests {
         }
 
         /// An attempt of which no answer came may have been the one that did it.
-        private func write(
-            _ name: String, through machine: String, within limit: Duration = .seconds(60)
-        ) async throws {
-            try await eventually(within: limit, "\(machine) takes a write") {
+        private func write(_ name: String, through machine: String) async throws {
+            try await eventually("\(machine) takes a write") {
                 let answer = try await cluster.kubectl(
                     "create", "configmap", name, "--request-timeout", "5s", through: machine)
                 guard answer.succeeded || answer.errors.contains("already exists") else {
@@ -122,9 +120,9 @@ extension JourneyTests {
                     "dd", "if=/dev/zero", "of=\(filler)", "bs=4k", "status=none",
                 ]).run()
                 #expect(filling.errors.contains("No space left on device"), "\(filling)")
-                try await write("full-meanwhile", through: "machine-1", within: .seconds(15))
+                try await write("full-meanwhile", through: "machine-1")
                 for number in 1...20 {
-                    _ = try await cluster.kubectl(
+                    try await cluster.change(
                         "annotate", "configmap", "full-meanwhile", "--overwrite", "a=\(number)",
                         through: "machine-2")
                 }
@@ -144,14 +142,19 @@ extension JourneyTests {
             try await cluster.waitUntilAllReady()
         }
 
-        /// Ends the daemon that leads until the election makes the victim leader.
+        /// Only the victim can be elected: the leader is off, and the third node lacks an entry.
         private func makeVictimLead() async throws {
-            for _ in 1...20 {
-                let leader = try await cluster.leader()
-                guard leader != victim else { return }
-                try await cluster.restartDaemon(of: leader)
+            let leader = try await cluster.leader()
+            guard leader != victim else { return }
+            let third = try #require(cluster.names.first { ![leader, victim].contains($0) })
+            try await cluster.perform("kill", third)
+            try await write("election-\(UUID().uuidString.lowercased())", through: victim)
+            try await cluster.perform("kill", leader)
+            try await cluster.perform("start", third)
+            try await eventually("the victim leads") {
+                try await cluster.status(of: victim).raft.role == "leader"
             }
-            throw Failed("\(victim) was never elected")
+            try await cluster.settle()
         }
 
         /// Runs the body while the data folder of the machine, which must be off before and after,
@@ -164,7 +167,7 @@ extension JourneyTests {
             do {
                 try await body()
             } catch {
-                _ = try await cluster.script("kill", victim)
+                try await cluster.perform("kill", victim)
                 try await unmount(to: saved)
                 try await start()
                 throw error

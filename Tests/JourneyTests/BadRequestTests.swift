@@ -115,7 +115,7 @@ extension JourneyTests {
         private func expectStatuses(
             _ statuses: [String], events: [String], container: String
         ) async throws {
-            _ = try await cluster.kubectl("delete", "pod", "broken", "--ignore-not-found", "--now")
+            try await cluster.change("delete", "pod", "broken", "--ignore-not-found", "--now")
             let watch = try cluster.startKubectl("get", "pods", "--watch")
             try await cluster.apply(
                 """

@@ -72,26 +72,36 @@ private struct NodeState: Decodable {
 }
 
 extension Cluster {
-    func pods(_ selector: String) async throws -> [PodState] {
-        let answer = try await kubectl(
-            "get", "pods", "--selector", selector, "--output", "json", "--request-timeout", "2s")
-        guard answer.succeeded else { throw Failed("\(answer)") }
-        return try JSONDecoder().decode(List<PodState>.self, from: Data(answer.output.utf8)).items
+    /// Reads from the API. The timeout is short because the server may have just died, so a request
+    /// without a response is sent again.
+    private func get<Value: Decodable>(
+        _ arguments: String..., through machine: String? = nil
+    ) async throws -> Value {
+        var output = ""
+        var notFound: Failed?
+        try await eventually("the API responds") {
+            let result = try await kubectl(
+                ["get"] + arguments + ["--output", "json", "--request-timeout", "2s"],
+                through: machine)
+            output = result.output
+            if result.errors.contains("(NotFound)") { notFound = Failed("\(result)") }
+            guard result.succeeded || notFound != nil else { throw Failed("\(result)") }
+            return true
+        }
+        if let notFound { throw notFound }
+        return try JSONDecoder().decode(Value.self, from: Data(output.utf8))
     }
 
-    func pod(_ name: String) async throws -> PodState {
-        let answer = try await kubectl(
-            "get", "pod", name, "--output", "json", "--request-timeout", "2s")
-        guard answer.succeeded else { throw Failed("\(answer)") }
-        return try JSONDecoder().decode(PodState.self, from: Data(answer.output.utf8))
+    func pods(_ selector: String) async throws -> [PodState] {
+        let list: List<PodState> = try await get("pods", "--selector", selector)
+        return list.items
     }
+
+    func pod(_ name: String) async throws -> PodState { try await get("pod", name) }
 
     /// The Ready condition of each Node by name, as the leader or another machine tells it.
     func readiness(through machine: String? = nil) async throws -> [String: String] {
-        let answer = try await kubectl(
-            "get", "nodes", "--output", "json", "--request-timeout", "2s", through: machine)
-        guard answer.succeeded else { throw Failed("\(answer)") }
-        let nodes = try JSONDecoder().decode(List<NodeState>.self, from: Data(answer.output.utf8))
+        let nodes: List<NodeState> = try await get("nodes", through: machine)
         return nodes.items.reduce(into: [:]) { $0[$1.metadata.name] = $1.readiness }
     }
 
@@ -112,9 +122,9 @@ extension Cluster {
     /// that failed may have left it otherwise. Where a machine stays lost, this test fails, and
     /// the cluster is mended for the tests that follow.
     func settle() async throws {
-        _ = try await script("heal")
+        try await perform("heal")
         for name in names where try machine(name).pid == nil {
-            _ = try await script("start", name)
+            try await perform("start", name)
         }
         do {
             try await waitUntilAllReady()
@@ -128,8 +138,8 @@ extension Cluster {
     /// member and went no further, a new cluster takes their place.
     private func mend() async throws {
         for name in names {
-            _ = try await script("kill", name)
-            _ = try await script("start", name)
+            try await perform("kill", name)
+            try await perform("start", name)
         }
         do {
             try await waitUntilAllReady()
@@ -140,7 +150,7 @@ extension Cluster {
 
     /// Removes what earlier tests left running.
     func removePods() async throws {
-        _ = try await kubectl("delete", "deployments,statefulsets", "--all", "--wait=false")
+        try await change("delete", "deployments,statefulsets", "--all", "--wait=false")
         try await endPods()
     }
 
@@ -149,7 +159,7 @@ extension Cluster {
     func endPods(_ selector: String = "") async throws {
         let choice = selector.isEmpty ? "--all" : "--selector=\(selector)"
         try await eventually("no Pod is left of \(choice)") {
-            try await kubectl("delete", "replicasets,pods", choice, "--now", "--wait=false")
+            try await change("delete", "replicasets,pods", choice, "--now", "--wait=false")
             let left = try await pods(selector).map(\.name)
             guard left.isEmpty else { throw Failed(left.joined(separator: ", ")) }
             return true
@@ -165,7 +175,7 @@ extension Cluster {
 
     /// The same with new Pods, two on each machine.
     func deployWebAnew() async throws -> [PodState] {
-        _ = try await kubectl("delete", "deployment", "web", "--ignore-not-found")
+        try await change("delete", "deployment", "web", "--ignore-not-found")
         try await endPods("app=web")
         return try await deployWeb()
     }

@@ -43,6 +43,22 @@ extension Cluster {
         }.sorted()
     }
 
+    /// Waits until containerd runs every container that these Pods' status names. A container that
+    /// was lost unnoticed then shows as a restart.
+    func waitUntilStatusIsCurrent(_ selector: String) async throws {
+        try await eventually("the kubelets have reported what they lost") {
+            var running: Set<String> = []
+            for name in names {
+                let tasks = try await shell(name, "ctr --namespace k8s.io tasks list").lines
+                running.formUnion(
+                    tasks.filter { $0.contains("RUNNING") }
+                        .map { "containerd://\($0.prefix { $0 != " " })" })
+            }
+            return try await pods(selector).flatMap(\.containers)
+                .allSatisfy { running.contains($0.containerID ?? "") }
+        }
+    }
+
     /// Runs a script that must succeed.
     func perform(_ script: String, _ name: String? = nil) async throws {
         let result: CommandResult

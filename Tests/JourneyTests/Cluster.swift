@@ -241,9 +241,21 @@ struct Cluster: Sendable {
     // MARK: Clients
 
     /// - Parameter machine: whose API is asked, in place of the virtual address.
-    @discardableResult
     func kubectl(
         _ arguments: String..., through machine: String? = nil, input: String = "",
+        timeout: Duration = .seconds(60)
+    ) async throws -> CommandResult {
+        try await kubectl(arguments, through: machine, input: input, timeout: timeout)
+    }
+
+    /// Runs a kubectl that must succeed.
+    func change(_ arguments: String..., through machine: String? = nil) async throws {
+        let result = try await kubectl(arguments, through: machine)
+        guard result.succeeded else { throw Failed("\(result)") }
+    }
+
+    func kubectl(
+        _ arguments: [String], through machine: String?, input: String = "",
         timeout: Duration = .seconds(60)
     ) async throws -> CommandResult {
         let server = machine.map { ["--server", "https://\(address(of: $0)):6443"] } ?? []

@@ -39,7 +39,7 @@ struct Database: Sendable {
     /// Deletes the Pod, so that the next one reads the volume anew on that node.
     func move(to node: String) async throws {
         try await place(on: node) {
-            try await cluster.kubectl("delete", "pods", "--selector=app=db", "--wait=false")
+            try await cluster.change("delete", "pods", "--selector=app=db", "--wait=false")
         }
     }
 
@@ -61,15 +61,15 @@ struct Database: Sendable {
         guard table.succeeded else { throw Failed("\(table)") }
         let lost = Set(committed.map(\.row)).subtracting(table.lines)
         guard lost.isEmpty else { throw Failed("\(lost.count) of \(committed.count) rows lost") }
-        try await cluster.kubectl("delete", "statefulsets,deployments", "db", "--ignore-not-found")
+        try await cluster.change("delete", "statefulsets,deployments", "db", "--ignore-not-found")
     }
 
     /// Steers by cordoning, because a Pod with a node selector cannot fail over.
     private func place(on node: String, _ createPod: () async throws -> Void) async throws {
-        try await cluster.kubectl("cordon", "--selector=kubernetes.io/hostname!=\(node)")
+        try await cluster.change("cordon", "--selector=kubernetes.io/hostname!=\(node)")
         try await createPod()
         try await waitForCommits(on: node)
-        try await cluster.kubectl("uncordon", "--selector=kubernetes.io/hostname")
+        try await cluster.change("uncordon", "--selector=kubernetes.io/hostname")
         try await waitForCommits(on: node)
     }
 }

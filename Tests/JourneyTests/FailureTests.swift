@@ -2,15 +2,12 @@ import Synchronization
 import Testing
 
 extension JourneyTests {
-    /// The death and return of machines and daemons.
+    /// The death and return of machines and daemons. `bench failover`, `leader` and `return` limit
+    /// the times.
     @Suite(.serialized, .running(.shared)) struct Failures {
         let cluster = Cluster.shared
 
         init() async throws { try await cluster.settle() }
-
-        /// Until all of a dead machine's Pods run elsewhere. The figure to reach is 3 s (4 s for
-        /// the leader's machine) on an idle machine; here it is a bound that is always kept.
-        static let replacementMax = Duration.seconds(10)
 
         @Test(arguments: 1...2)
         func `a machine dies, its Pods run elsewhere, and it comes back`(
@@ -38,7 +35,7 @@ extension JourneyTests {
             let killed = try await cluster.script("kill", victim)
             #expect(killed.succeeded, "\(killed)")
             var now: [PodState] = []
-            try await eventually(within: Self.replacementMax, "six Pods of web run elsewhere") {
+            try await eventually("six Pods of web run elsewhere") {
                 now = try await cluster.pods("app=web").filter { $0.node != victim }
                 return now.count == 6 && now.allSatisfy(\.isRunning)
             }
@@ -47,14 +44,14 @@ extension JourneyTests {
             // Those of the other machines went on as they were.
             let kept = Set(before.filter { $0.node != victim }.map(\.metadata.uid))
             #expect(kept.isSubset(of: now.map(\.metadata.uid)))
-            try await eventually(within: .seconds(5), "\(victim) is NotReady") {
+            try await eventually("\(victim) is NotReady") {
                 let ready = try await cluster.readiness()
                 return ready[victim] != "True" && ready.values.filter { $0 == "True" }.count == 2
             }
 
             let started = try await cluster.script("start", victim)
             #expect(started.succeeded, "\(started)")
-            let back = try await eventually(within: .seconds(20), "\(victim) is Ready again") {
+            let back = try await eventually("\(victim) is Ready again") {
                 try await cluster.readiness()[victim] == "True"
             }
             print("journey: \(victim) was Ready again after \(back.text)")
@@ -67,19 +64,19 @@ extension JourneyTests {
         }
 
         @Test func `what was acknowledged while machines died is on every machine`() async throws {
-            _ = try await cluster.kubectl("delete", "configmap", "--selector", "app=written")
+            try await cluster.change("delete", "configmap", "--selector", "app=written")
             let log = WriteLog()
             let writer = Task { try await write(to: log) }
             defer { writer.cancel() }
             for _ in 1...2 {
                 try await acknowledge(3, more: log)
                 let leader = try await cluster.leader()
-                _ = try await cluster.script("kill", leader)
+                try await cluster.perform("kill", leader)
                 try await eventually("another machine leads") {
                     try await cluster.leader() != leader
                 }
                 try await acknowledge(3, more: log)
-                _ = try await cluster.script("start", leader)
+                try await cluster.perform("start", leader)
                 try await cluster.waitUntilAllReady()
             }
             writer.cancel()

@@ -4,21 +4,18 @@ import Testing
 
 extension JourneyTests {
     /// A StatefulSet of three on three machines. Its Pod on a machine that is lost runs elsewhere
-    /// under its name, and never twice, as the Pods themselves tell.
+    /// under its name, and never twice, as the Pods themselves tell. `bench stateful` limits the
+    /// time.
     @Suite(.serialized, .running(.shared)) struct Fencing {
         let cluster = Cluster.shared
 
         init() async throws {
             try await cluster.settle()
-            _ = try await cluster.kubectl("delete", "statefulset", "db", "--ignore-not-found")
+            try await cluster.change("delete", "statefulset", "db", "--ignore-not-found")
             try await cluster.endPods("app=db")
             try FileManager.default.createDirectory(
                 atPath: pages, withIntermediateDirectories: true)
         }
-
-        /// Until a lost machine's Pod runs elsewhere. The figure to reach is 8 s on an idle
-        /// machine.
-        static let replacementMax = Duration.seconds(15)
 
         /// Each Pod writes here, under its name, when it is alive. All machines see the folder. It
         /// is another one for each test: a container ends a little later than its Pod's object.
@@ -65,11 +62,9 @@ extension JourneyTests {
             return pods
         }
 
-        private func running(
-            within limit: Duration = .seconds(60), without gone: String = ""
-        ) async throws -> [PodState] {
+        private func running(without gone: String = "") async throws -> [PodState] {
             var found: [PodState] = []
-            try await eventually(within: limit, "three Pods of db run") {
+            try await eventually("three Pods of db run") {
                 found = try await cluster.pods("app=db").sorted { $0.name < $1.name }
                 let settled = found.allSatisfy { $0.isRunning && $0.node != gone }
                 guard found.count == 3, settled else {
@@ -110,7 +105,7 @@ extension JourneyTests {
             let clock = ContinuousClock()
             let start = clock.now
             try await act(victim)
-            let after = try await running(within: Self.replacementMax, without: victim)
+            let after = try await running(without: victim)
             let time = (clock.now - start).text
             #expect(after.map(\.name) == before.map(\.name))
             let kept = Set(before.map(\.metadata.uid)).subtracting([lost.metadata.uid])
@@ -128,8 +123,8 @@ extension JourneyTests {
         }
 
         @Test func `a machine dies`() async throws {
-            let victim = try await lose("killed") { _ = try await cluster.script("kill", $0) }
-            _ = try await cluster.script("start", victim)
+            let victim = try await lose("killed") { try await cluster.perform("kill", $0) }
+            try await cluster.perform("start", victim)
             try await cluster.waitUntilAllReady()
         }
 
@@ -152,8 +147,8 @@ extension JourneyTests {
                 let daemon = try #require(try cluster.machine(name).daemonPID)
                 #expect(kill(daemon, SIGKILL) == 0)
             }
-            _ = try await cluster.script("kill", victim)
-            _ = try await cluster.script("start", victim)
+            try await cluster.perform("kill", victim)
+            try await cluster.perform("start", victim)
             try await cluster.waitUntilAllReady()
         }
 

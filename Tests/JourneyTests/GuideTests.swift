@@ -26,6 +26,7 @@ extension JourneyTests {
         @Test func `scheduled snapshots are copied with rclone, and restore a lost cluster`()
             async throws
         {
+            try await createKubeconfig()
             try await cluster.onHost("kubectl create secret generic kept")
             try await run(
                 """
@@ -37,9 +38,8 @@ extension JourneyTests {
             try await rejoin("machine-3")
 
             // rclone has no remote yet.
-            try await Task.sleep(for: .seconds(45))
-            try await cluster.waitForEvent("BackupFailed", saying: "backup.copyCommand")
             try await cluster.waitForDoctor(on: "machine-1", saying: "the scheduled backup failed")
+            try await cluster.waitForEvent("BackupFailed", saying: "backup.copyCommand")
             try await cluster.onHost(
                 "kubectl get --raw /metrics | grep '^podmesh_backup_failures_total [1-9]'")
             try await run(
@@ -68,6 +68,18 @@ extension JourneyTests {
                 \(backup("restore /backup/cluster.snapshot --passphrase-file"))
                 \(check)
                 """, on: "machine-1")
+        }
+
+        /// Runs while the cluster has all its nodes.
+        private func createKubeconfig() async throws {
+            let commands = try cluster.example(in: "security", containing: "jane.csr")
+            try await cluster.onHost(
+                """
+                cd \(cluster.folder)/work
+                \(commands.replacing("\n    ", with: "\n"))
+                kubectl --kubeconfig jane.kubeconfig create configmap of-jane
+                ! kubectl --kubeconfig jane.kubeconfig get nodes
+                """)
         }
 
         private func rejoin(_ node: String) async throws {

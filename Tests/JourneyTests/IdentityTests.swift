@@ -86,14 +86,14 @@ extension JourneyTests {
                     && nodes.succeeded && !nodes.output.contains(name)
             }
             // A restart does not help it: its certificates are refused.
-            _ = try await cluster.script("kill", name)
-            _ = try await cluster.script("start", name)
+            try await cluster.perform("kill", name)
+            try await cluster.perform("start", name)
             try await eventually("its daemon runs again") {
                 _ = try await cluster.status(of: name)
                 return true
             }
             #expect(try await !cluster.kubectl("get", "nodes").output.contains(name))
-            _ = try await cluster.script("kill", name)
+            try await cluster.perform("kill", name)
             let disk = "\(cluster.state)/machines/\(name)/disk"
             try FileManager.default.removeItem(atPath: "\(disk)/etc/podmesh/member")
             let again = try await cluster.script("up", "3")

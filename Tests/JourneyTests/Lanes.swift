@@ -17,7 +17,8 @@ actor Lanes {
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = [
-        "Dashboard", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage", "StorageMaintenance",
+        "Dashboard", "ForkBomb", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage",
+        "StorageMaintenance",
     ]
 
     private var free = Array(0..<max(1, count))

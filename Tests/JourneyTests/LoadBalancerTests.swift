@@ -63,7 +63,7 @@ extension JourneyTests {
             try await cluster.waitForEvent("PortConflict", saying: "by Service default/first")
             try await cluster.apply(service("api", port: 6443))
             try await cluster.waitForEvent("PortConflict", saying: "6443/TCP is in use by a host")
-            try await cluster.kubectl("delete", "service", "first", "second", "api")
+            try await cluster.change("delete", "service", "first", "second", "api")
 
             try await deployIngress()
             #expect(try await cluster.addresses(of: "ingress/hello", count: 3) == nodes)
@@ -84,7 +84,7 @@ extension JourneyTests {
                 """)
             try await fetchIngress(at: free)
             try await cluster.fetch("\(busy)/config.yaml", expecting: "machine-1")
-            try await cluster.kubectl(
+            try await cluster.change(
                 "patch", "configmap", "podmesh-settings", "--namespace", "kube-system", "--patch",
                 #"{"data": {"loadBalancer.allNodeAddresses": "false"}}"#)
             try await cluster.waitUntil("! curl --noproxy '*' \(free)")
@@ -118,7 +118,7 @@ extension JourneyTests {
         {
             try await deployIngress()
             let annotation = "traefik.ingress.kubernetes.io/router.middlewares"
-            try await cluster.kubectl(
+            try await cluster.change(
                 "annotate", "ingress/hello", "\(annotation)=default-host@kubernetescrd")
             try await cluster.waitForEvent("MiddlewareNotFound", saying: "install its CRDs")
             try await cluster.configure("machine-2", adding: "traefik: {ports: {extra: 8080}}")
@@ -207,8 +207,8 @@ extension JourneyTests {
             try await cluster.apply(service("late", port: 80))
             try await cluster.waitForEvent("PoolExhausted", saying: "loadBalancer.addresses")
             for number in [1, 3] {
-                try await cluster.kubectl("label", "pods", "--all", "chosen-")
-                try await cluster.kubectl("label", "pod", "probe-\(number)", "chosen=here")
+                try await cluster.change("label", "pods", "--all", "chosen-")
+                try await cluster.change("label", "pod", "probe-\(number)", "chosen=here")
                 try await cluster.fetch(local, expecting: "machine-\(number)")
                 #expect(try await cluster.holder(of: local) == "machine-\(number)")
             }

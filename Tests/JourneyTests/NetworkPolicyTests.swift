@@ -87,7 +87,7 @@ extension JourneyTests {
 
         /// Makes namespaces, Pods and a Service; returns the addresses that lead to the server.
         private func deploy() async throws -> [String] {
-            _ = try await cluster.kubectl(
+            try await cluster.change(
                 "delete", "namespace", "guarded", "friends", "--ignore-not-found")
             let namespaces = ["guarded", "friends"].map {
                 "apiVersion: v1\nkind: Namespace\nmetadata: {name: \($0), labels: {team: \($0)}}"
@@ -133,7 +133,7 @@ extension JourneyTests {
                 {from: [{podSelector: {matchLabels: {app: far}}}], ports: [{port: http}]}]}
                 """)
             try await expect([Self.far], reach: server)
-            _ = try await cluster.kubectl(
+            try await cluster.change(
                 "label", "pod", "near", "--namespace", "guarded", "--overwrite", "app=far")
             try await expect([Self.far, Self.near], reach: server)
 
@@ -144,11 +144,11 @@ extension JourneyTests {
                 {from: [{namespaceSelector: {matchLabels: {team: friends}}}]}]}
                 """)
             try await expect(Set(Self.clients), reach: server)
-            _ = try await cluster.kubectl(
+            try await cluster.change(
                 "label", "namespace", "friends", "--overwrite", "team=others")
             try await expect([Self.far, Self.near], reach: server)
 
-            _ = try await cluster.kubectl(
+            try await cluster.change(
                 "delete", "networkpolicies", "--all", "--namespace", "guarded")
             try await expect(Set(Self.clients), reach: server)
             for machine in cluster.names {
@@ -181,7 +181,7 @@ extension JourneyTests {
                 """)
             try await expect(Set(Self.clients), reach: server)
             #expect(try await !reaches(Self.far, "\(try await address(of: Self.near)):8080"))
-            _ = try await cluster.kubectl(
+            try await cluster.change(
                 "delete", "namespace", "guarded", "friends", "--wait=false")
         }
     }

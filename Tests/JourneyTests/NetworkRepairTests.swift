@@ -4,7 +4,7 @@ import Testing
 extension JourneyTests {
     @Suite(.serialized, .running(.shared)) struct NetworkRepair {
         let cluster = Cluster.shared
-        let get = "curl --silent --fail --noproxy '*' --max-time 0.2"
+        let get = "curl --silent --fail --noproxy '*' --max-time 2"
 
         init() async throws {
             for (name, node, ports) in [
@@ -36,19 +36,13 @@ extension JourneyTests {
             try await cluster.waitUntil("kubectl exec open -- timeout 2 wget -O- far/hostname")
         }
 
-        /// Twice, so that no poll passes by chance. The limit leaves room for a busy machine.
+        /// Twice, because a repair must leave the watch in place. `bench repair` limits the time.
         private func expectRepair(after damage: String, of check: String) async throws {
             for _ in 1...2 {
-                let result = try await cluster.shell(
-                    "machine-2",
-                    """
-                    \(damage)
-                    start=$(date +%s%3N)
-                    for _ in $(seq 150); do (\(check)) >/dev/null && break; sleep 0.05; done
-                    echo $(($(date +%s%3N) - start))
-                    """)
-                print("end-to-end: repaired \(result.trimmed) ms after \(damage)")
-                try #require(Int(result.trimmed) ?? .max < 7_000)
+                try await cluster.shell("machine-2", damage)
+                try await eventually("the node has repaired \(damage)") {
+                    try await cluster.shell("machine-2", check).succeeded
+                }
             }
         }
 

@@ -24,7 +24,7 @@ extension JourneyTests {
         }
 
         @Test func `six replicas spread evenly, and the watch shows each of them`() async throws {
-            _ = try await cluster.kubectl("delete", "deployment", "spread", "--ignore-not-found")
+            try await cluster.change("delete", "deployment", "spread", "--ignore-not-found")
             let watch = try cluster.startKubectl("get", "pods", "--watch", "--output", "wide")
             let created = try await cluster.kubectl(
                 "create", "deployment", "spread", "--image=busybox", "--replicas=6", "--", "sh",
@@ -171,7 +171,7 @@ extension JourneyTests {
 
         @Test func `every Pod reaches every Pod and every Service`() async throws {
             let pods = try await cluster.deployProbes()
-            _ = try await cluster.kubectl("delete", "service", "probe-1", "--ignore-not-found")
+            try await cluster.change("delete", "service", "probe-1", "--ignore-not-found")
             let exposed = try await cluster.kubectl(
                 "expose", "pod", "probe-1", "--port=80", "--target-port=8080", "--selector",
                 "app=probe")

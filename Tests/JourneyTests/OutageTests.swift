@@ -56,10 +56,9 @@ extension JourneyTests {
             return try await cluster.runningContainers("app=movable", count: 3)
         }
 
-        /// Gives a kubelet the time to report what it has lost.
         func running() async throws -> [String] {
             try await cluster.waitUntilAllReady()
-            try await Task.sleep(for: .seconds(2))
+            try await cluster.waitUntilStatusIsCurrent("test=outage")
             return try await cluster.runningContainers("test=outage", count: 12)
         }
 
@@ -67,7 +66,7 @@ extension JourneyTests {
         func `a short outage costs no container`(script: String, seconds: Int) async throws {
             let before = try await deploy()
             let finished = "done-\(script)-\(seconds)"
-            try await cluster.kubectl(
+            try await cluster.change(
                 "run", finished, "--image", "busybox", "--restart", "Never", "--overrides",
                 #"{"spec": {"nodeName": "machine-3"}}"#, "--", "echo", "result")
             try await eventually("it has ended") {
@@ -126,7 +125,7 @@ extension JourneyTests {
             let leader = try await cluster.leader()
             try await cluster.perform("kill", leader)
             try await eventually("another node leads") { try await cluster.leader() != leader }
-            try await cluster.kubectl("create", "configmap", "after-election")
+            try await cluster.change("create", "configmap", "after-election")
             try await eventually("the watch goes on") { watch.output.contains("after-election") }
             #expect(try await cluster.virtualAddressHolders() == [holder])
         }
@@ -162,7 +161,7 @@ extension JourneyTests {
             try await cluster.perform("kill", "machine-1")
             try await Task.sleep(for: .seconds(8))
             try await cluster.settle()
-            try await Task.sleep(for: .seconds(2))
+            try await cluster.waitUntilStatusIsCurrent("app=db")
             _ = try await cluster.runningContainers("app=db", count: 2)
             #expect(try await cluster.pod(kept.name).containers == kept.containers)
         }

@@ -144,7 +144,7 @@ extension JourneyTests {
             async throws
         {
             try await shell("machine-2", "mount --bind /bin/false /usr/sbin/nft")
-            try await cluster.kubectl("delete", "service", "sticky")
+            try await cluster.change("delete", "service", "sticky")
             try await eventually("the Node says why it is not ready") {
                 try await cluster.kubectl("describe", "node", "machine-2").output
                     .contains(/False .* HostProblem +cannot load Service rules/)
@@ -155,7 +155,7 @@ extension JourneyTests {
                 "get", "node", "machine-2", "--output", "jsonpath={.spec.taints[*].effect}")
             #expect(taints.trimmed == "NoSchedule")
             try await shell("machine-2", "umount /usr/sbin/nft")
-            try await cluster.kubectl("delete", "service", "web")
+            try await cluster.change("delete", "service", "web")
             try await cluster.waitUntilAllReady()
         }
 

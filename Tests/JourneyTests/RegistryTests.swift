@@ -91,7 +91,7 @@ extension JourneyTests {
             try await expectFailure("guest", "401 Unauthorized")
             let deleted = try await cluster.kubectl("delete", "pods", "--selector", "app=private")
             #expect(deleted.succeeded, "\(deleted)")
-            _ = try await cluster.kubectl("delete", "secret/login", "serviceaccount/puller")
+            try await cluster.change("delete", "secret/login", "serviceaccount/puller")
         }
     }
 }

@@ -28,7 +28,7 @@ extension JourneyTests {
         /// does. Returns the folder with what it knew.
         private func forget(_ machine: String) async throws -> String {
             try FileManager.default.removeItem(atPath: "\(disk(machine))/etc/podmesh/member")
-            _ = try await cluster.script("start", machine)
+            try await cluster.perform("start", machine)
             let forgotten = try await cluster.inside(machine, "podmesh", "forget")
             let folder = forgotten.errors.firstMatch(of: /is in (\/.+)\./)?.1
             return try String(#require(folder, "\(forgotten)"))
@@ -48,7 +48,7 @@ extension JourneyTests {
             async throws
         {
             for name in ["in-backup", "after-backup", "after-restore"] {
-                _ = try await cluster.kubectl("delete", "configmap", name, "--ignore-not-found")
+                try await cluster.change("delete", "configmap", name, "--ignore-not-found")
             }
             try await create("in-backup")
             let saved = try await podmesh("save")
@@ -90,7 +90,7 @@ extension JourneyTests {
                 #expect(answer.output == "configmap/\(name)\n", "\(answer)")
             }
             try await cluster.deployWeb()
-            _ = try await cluster.kubectl("delete", "configmap", "in-backup", "after-restore")
+            try await cluster.change("delete", "configmap", "in-backup", "after-restore")
         }
     }
 }

@@ -197,7 +197,7 @@ extension JourneyTests {
             case .running: try await running("crossing")
             case .deleted:
                 try await running("crossing")
-                _ = try await cluster.kubectl(
+                try await cluster.change(
                     "delete", "deployment", "crossing", "--wait=false")
             }
         }
@@ -207,15 +207,25 @@ extension JourneyTests {
         /// Scripts of containers that mean no good, by what they do.
         private static let badOnes = [
             "deaf": "trap '' TERM; while :; do sleep 0.1; done",
-            "forking": "while :; do sleep 1000 & done",
             "talking": "yes",
             "filling": "dd if=/dev/zero of=/fill bs=1M count=64; exec sleep 1000",
             "mute": "exec nc -l -p 8080 -e sleep 1000",
         ]
 
         @Test func `containers that mean no good are bounded and leave nothing`() async throws {
+            try await run(Self.badOnes) {
+                try await expectMessage("mute", "context deadline exceeded")
+                try await expectMessage("filling", "exceeds the total limit of containers 20Mi")
+                try await eventually("the server that is mute was restarted") {
+                    try await cluster.pod("mute").containers.contains { $0.restartCount > 0 }
+                }
+            }
+        }
+
+        /// Runs Pods with these scripts while `body` runs, and expects that they leave nothing.
+        func run(_ scripts: [String: String], during body: () async throws -> Void) async throws {
             let before = try await tracesAtRest()
-            let manifests = Self.badOnes.map { name, script in
+            let manifests = scripts.map { name, script in
                 """
                 apiVersion: v1
                 kind: Pod
@@ -241,11 +251,7 @@ extension JourneyTests {
                 $0.contains("filling") ? $0.replacing("200Mi", with: "20Mi") : $0
             }
             try await cluster.apply(limited.joined(separator: "\n---\n"))
-            try await expectMessage("mute", "context deadline exceeded")
-            try await expectMessage("filling", "exceeds the total limit of containers 20Mi")
-            try await eventually("the server that is mute was restarted") {
-                try await cluster.pod("mute").containers.contains { $0.restartCount > 0 }
-            }
+            try await body()
             let deleted = try await cluster.kubectl(
                 "delete", "pods", "--selector", "app=bad", "--wait=false")
             #expect(deleted.succeeded, "\(deleted)")
@@ -259,12 +265,26 @@ extension JourneyTests {
             try await expectNothingMore(than: before)
         }
 
-        private func expectMessage(_ pod: String, _ words: String) async throws {
+        func expectMessage(_ pod: String, _ words: String) async throws {
             try await eventually("an Event of \(pod) says: \(words)") {
                 let events = try await cluster.kubectl(
                     "get", "events", "--field-selector", "involvedObject.name=\(pod)")
                 guard events.output.contains(words) else { throw Failed("\(events)") }
                 return true
+            }
+        }
+    }
+
+    /// It starves the other suites' nodes, so it runs alone.
+    @Suite(.running(.shared)) struct ForkBomb {
+        @Test func `a fork bomb is bounded and leaves nothing`() async throws {
+            let faults = try await RuntimeFaults()
+            let bomb = ["forking": "while :; do sleep 1000 & done"]
+            try await faults.run(bomb) {
+                try await faults.expectMessage("forking", "Started")
+                // The node goes on starting Pods.
+                _ = try await faults.cluster.deployProbes()
+                try await faults.cluster.endPods("app=probe")
             }
         }
     }

@@ -45,7 +45,7 @@ extension JourneyTests {
         {
             let value = "value-\(UUID().uuidString)"
             let coded = Data(value.utf8).base64EncodedString()
-            _ = try await cluster.kubectl("delete", "secret", "at-rest", "--ignore-not-found")
+            try await cluster.change("delete", "secret", "at-rest", "--ignore-not-found")
             let made = try await cluster.kubectl(
                 "create", "secret", "generic", "at-rest", "--from-literal=password=\(value)")
             #expect(made.succeeded, "\(made)")
@@ -74,8 +74,8 @@ extension JourneyTests {
             try await cluster.renewKubeconfig()
             try await check()
             // What was written anew is what a start reads.
-            _ = try await cluster.script("kill", "machine-2")
-            _ = try await cluster.script("start", "machine-2")
+            try await cluster.perform("kill", "machine-2")
+            try await cluster.perform("start", "machine-2")
             try await cluster.waitUntilAllReady()
             try await check()
         }
@@ -145,6 +145,8 @@ extension JourneyTests {
               resources: [{group: "", resources: [configmaps]}]
               namespaces: [default]
               omitManagedFields: true
+            - level: RequestResponse
+              nonResourceURLs: [/podmesh/*]
             """
 
         private struct Event: Decodable {
@@ -159,7 +161,8 @@ extension JourneyTests {
             let level: String
             let auditID: String
             let user: User
-            let objectRef: Object
+            let objectRef: Object?
+            let requestURI: String
         }
 
         @Test func `the audit log holds what its policy names`() async throws {
@@ -173,8 +176,8 @@ extension JourneyTests {
                 encoding: .utf8)
             try (before + "\naudit:\n    policyFile: /etc/podmesh/audit-policy.yaml\n").write(
                 toFile: path, atomically: true, encoding: .utf8)
-            _ = try await cluster.script("stop", name)
-            _ = try await cluster.script("start", name)
+            try await cluster.perform("stop", name)
+            try await cluster.perform("start", name)
             try await cluster.waitUntilAllReady()
             let server = "https://\(cluster.address(of: name)):6443"
             for line in [
@@ -189,6 +192,11 @@ extension JourneyTests {
                 ).run()
                 #expect(answer.succeeded, "\(answer)")
             }
+            try await cluster.onHost(
+                """
+                curl --insecure --noproxy '*' \(server)/podmesh/v1/certificate --output /dev/null
+                curl --insecure --noproxy '*' \(server)/podmesh/v1/join --data hunter2hunter2
+                """)
             var events: [Event] = []
             try await eventually("both objects are in the log") {
                 let text = try String(contentsOfFile: log, encoding: .utf8)
@@ -198,21 +206,24 @@ extension JourneyTests {
                     try JSONDecoder().decode(Event.self, from: Data($0.utf8))
                 }
                 let made = events.filter {
-                    $0.verb == "create" && $0.objectRef.name == "audited"
+                    $0.verb == "create" && $0.objectRef?.name == "audited"
                         && $0.user.username == "kubernetes-admin"
                 }
                 return made.contains {
-                    $0.objectRef.resource == "secrets" && $0.level == "Metadata"
+                    $0.objectRef?.resource == "secrets" && $0.level == "Metadata"
                 } && made.contains {
-                        $0.objectRef.resource == "configmaps" && $0.level == "RequestResponse"
+                        $0.objectRef?.resource == "configmaps" && $0.level == "RequestResponse"
                     } && text.contains("plainplain")
+                    && ["certificate", "join"].allSatisfy { path in
+                        events.contains { $0.requestURI == "/podmesh/v1/\(path)" }
+                    }
             }
-            #expect(!events.contains { $0.objectRef.resource == "pods" })
+            #expect(!events.contains { $0.objectRef?.resource == "pods" })
             try before.write(toFile: path, atomically: true, encoding: .utf8)
-            _ = try await cluster.script("stop", name)
-            _ = try await cluster.script("start", name)
+            try await cluster.perform("stop", name)
+            try await cluster.perform("start", name)
             try await cluster.waitUntilAllReady()
-            _ = try await cluster.kubectl("delete", "secret,configmap", "audited")
+            try await cluster.change("delete", "secret,configmap", "audited")
         }
 
         @Test func `a raw store call is rejected, even from a node`() async throws {

@@ -59,20 +59,29 @@ extension JourneyTests {
                     "/proc/\(try cluster.machine($0).pid ?? 0)/root\(data)"
                 }
                 let each = "for path in \(paths.joined(separator: " ")); do fsfreeze"
-                let stall = Task {
-                    try await cluster.onHost(
+                let stall = try Command(
+                    arguments: [
+                        "sh", "-ec",
                         """
                         trap '\(each) --unfreeze $path; done' EXIT
+                        trap exit TERM
                         \(each) --freeze $path; done
-                        \(write) || true
+                        \(write) >&2 || true
                         sleep 12
-                        """)
+                        echo elapsed
+                        sleep 120
+                        """,
+                    ], environment: cluster.environment
+                ).start()
+                do {
+                    try await cluster.waitForDoctor(
+                        on: leader, saying: "the disk of the WAL is stalled")
+                    try await eventually("the stall has lasted") { !stall.output.isEmpty }
+                } catch {
+                    Issue.record(error)
                 }
-                try await Task.sleep(for: .seconds(6))
-                let doctor = try await cluster.inside(leader, "podmesh", "doctor")
-                _ = try await stall.value
-                #expect(doctor.output.contains("the disk of the WAL is stalled"))
-                try await cluster.waitUntil(within: .seconds(15), write)
+                _ = await stall.stop()
+                try await cluster.waitUntil(write)
             }
         }
 
@@ -81,9 +90,8 @@ extension JourneyTests {
                 try await cluster.shell(
                     "machine-2",
                     "mount -o remount,size=16M /run; cat /dev/zero >/run/filler || sleep 7")
-                let doctor = try await cluster.inside("machine-2", "podmesh", "doctor")
+                try await cluster.waitForDoctor(on: "machine-2", saying: "/run is full")
                 try await cluster.shell("machine-2", "rm /run/filler")
-                #expect(doctor.output.contains("/run is full"))
             }
         }
 

@@ -13,7 +13,7 @@ extension JourneyTests {
         @Test func `daemon restarts under CPU load restart no container`() async throws {
             let before = try await outages.deploy()
             let movable = try await outages.deployMovable()
-            try await cluster.kubectl(
+            try await cluster.change(
                 "create", "deployment", "load", "--image", "busybox", "--replicas", "6", "--",
                 "sh", "-c", "trap exit TERM; while :; do :; done")
             _ = try await cluster.runningContainers("app=load", count: 6)
@@ -21,7 +21,7 @@ extension JourneyTests {
                 try await cluster.restartDaemonInOrder(
                     of: cluster.names[round % 3], after: round == 10 ? .seconds(20) : .zero)
             }
-            try await cluster.kubectl("delete", "deployment", "load")
+            try await cluster.change("delete", "deployment", "load")
             #expect(try await outages.running() == before)
             #expect(try await cluster.runningContainers("app=movable", count: 3) == movable)
         }
@@ -36,7 +36,7 @@ extension JourneyTests {
 
         @Test func `a burst of 1,000 replicas harms nothing`() async throws {
             let verdicts = try cluster.verdictCount()
-            try await cluster.kubectl(
+            try await cluster.change(
                 "create", "deployment", "many", "--image", "busybox", "--replicas", "1000", "--",
                 "sleep", "900")
             var (requests, failures) = (0, [String]())

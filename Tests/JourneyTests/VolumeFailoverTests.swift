@@ -2,11 +2,10 @@ import Testing
 
 extension JourneyTests {
     /// CSI volumes follow their Pods, through a driver that records each violation of the protocol.
+    /// `bench volumes` limits the time.
     @Suite(.serialized) struct VolumeFailover {
         var cluster: Cluster { TestDriver.cluster }
 
-        /// The target is 15 s on an idle machine; `bench volumes` measures it.
-        static let failoverMax = Duration.seconds(30)
         static let lifecycle = ["attach", "stage", "publish", "unpublish", "unstage", "detach"]
 
         @Test func `a StatefulSet loses no commit when its node is killed`() async throws {
@@ -76,7 +75,7 @@ extension JourneyTests {
         ) async throws {
             let database = try await Database(kind: kind, modes: modes, on: victim)
             try await cluster.perform(script, victim)
-            let time = try await eventually(within: Self.failoverMax, "another node commits") {
+            let time = try await eventually("another node commits") {
                 database.writers.count > 1
             }
             print("journey: first commit of a \(kind) \(time.text) after \(script) of \(victim)")

@@ -65,8 +65,12 @@ leader() {
     in_machine "${1:-$(answering_member)}" podmesh members | awk '$4 == "leader" {print $1}'
 }
 
+taints() { kubectl get nodes --request-timeout 2s --output 'jsonpath={..taints}' 2>&1; }
+wait_until_untainted() { until [ -z "$(taints)" ]; do sleep 0.1; done; }
+
 # bench_failover failover|leader|stateful|service
 bench_failover() {
+    case $1 in stateful) limit=15 ;; service) limit= ;; *) limit=10 ;; esac
     for run in $(seq "$runs"); do
         if [ "$1" = stateful ]; then deploy_bench StatefulSet; else deploy_bench Deployment; fi
         victim=$(leader)
@@ -76,7 +80,7 @@ bench_failover() {
         esac
         if [ "$1" = service ]; then time_service "$victim"; else time_replacement "$victim"; fi
         "$scripts/start" "$victim" >/dev/null
-        until [ -z "$(kubectl get nodes --output 'jsonpath={..taints}' 2>&1)" ]; do sleep 0.1; done
-    done | summary "$1" s
+        wait_until_untainted
+    done | summary "$1" s "$limit"
     kubectl delete deployment,statefulset,service bench --ignore-not-found --wait=false >/dev/null
 }

@@ -73,5 +73,5 @@ bench_volumes() {
         await "the return of $victim" has_no_taints
     done
     [ ! -s "$state/store/violations" ] || fail "CSI violations: $(cat "$state/store/violations")"
-    summary volumes s <"$state/times"
+    summary volumes s 30 <"$state/times"
 }

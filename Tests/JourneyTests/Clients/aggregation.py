@@ -210,6 +210,21 @@ def it_learns_who_asks():
 
 
 @check
+def an_upgrade_that_is_not_granted_ends_the_connection():
+    token = kubectl("create", "token", "default").strip()
+    api = urllib.parse.urlsplit(Server().url)
+    context = ssl.create_default_context(cafile=Server().session.verify)
+    with context.wrap_socket(socket.create_connection((api.hostname, api.port), timeout=30),
+                             server_hostname=api.hostname) as connection:
+        connection.sendall(
+            f"GET {PATH} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {token}\r\n"
+            "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+            f"GET {FRUITS} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n".encode())
+        response = connection.makefile("rb").read()
+    expect(response.startswith(b"HTTP/1.1 502") and b"FruitList" not in response, response)
+
+
+@check
 def a_watch_passes():
     process = kubectl.start(
         "get", "fruits", "--watch", r'--output=jsonpath={.metadata.name}{"\n"}')
