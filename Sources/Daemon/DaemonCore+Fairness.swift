@@ -66,6 +66,7 @@ extension DaemonCore {
         _ ticket: Ticket, _ request: APIRequest, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
+        guard !request.bypassesAuthorizer else { return out.append(.seated(ticket)) }
         onRequest(ticket, request, at: now, into: &out)
         // What was answered at once never stood in the table.
         if pending.number(ofClient: ticket) == nil { pending.noteFinished(ticket) }
@@ -94,7 +95,7 @@ extension DaemonCore {
 
     /// A client that has gone needs neither seat nor place.
     mutating func forgetSeat(of ticket: Ticket) {
-        guard seats.unpark(ticket) != nil else { return }
+        _ = seats.unpark(ticket)
         pending.noteFinished(ticket)
     }
 }

@@ -51,6 +51,8 @@ package enum DaemonEffect: Sendable {
 
     // Clients.
     case respond(Ticket, APIResponse)
+    /// A request that bypasses the authorizer has its seat, and keeps it until `.cancelled`.
+    case seated(Ticket)
     /// The answer to `.barrier`: its reads may be evaluated with the newest view, or are refused.
     case barrierPassed(Ticket, StatusError?)
     /// Evaluate it on another thread, give the client a response if it comes to one, and answer

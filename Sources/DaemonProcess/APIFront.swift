@@ -32,7 +32,7 @@ struct APIInput: Sendable {
 /// daemon's loop under a ticket. It decides nothing itself.
 final class APIFront: HTTPRequestReceiver {
     private let shell: DaemonShell
-    private let routes: ClusterRoutes
+    let routes: ClusterRoutes
     /// Writes the audit log; nil when there is none.
     private let auditor: Auditor?
     private let counter = NIOLockedValueBox(TicketCounter())
@@ -59,7 +59,8 @@ final class APIFront: HTTPRequestReceiver {
     func receive(_ request: HTTPRequest, _ exchange: HTTPExchange) {
         if routes.takes(request) {
             audit(own: request, exchange)
-            return routes.respond(to: request, exchange)
+            guard let token = routes.respond(to: request, exchange) else { return }
+            return seat(join: request, with: token, exchange)
         }
         let credential = credential(of: request)
         let isHeavy =
@@ -90,6 +91,17 @@ final class APIFront: HTTPRequestReceiver {
         exchange.observe { code, isOver in
             if isOver { auditor.write(trail.completed(code: code, at: .now)) }
         }
+    }
+
+    /// A join waits for its turn on the daemon's loop, as the user that its token stands for.
+    private func seat(join request: HTTPRequest, with token: Credential, _ exchange: HTTPExchange) {
+        var apiRequest = APIRequest(
+            .post, Self.split(request.head.uri).0, body: request.body, credential: token)
+        apiRequest.bypassesAuthorizer = true
+        let input = APIInput(
+            ticket: counter.withLockedValue { $0.next() }, request: apiRequest, http: request,
+            exchange: exchange)
+        post(.request(input), from: exchange.channel.eventLoop)
     }
 
     private func offload(

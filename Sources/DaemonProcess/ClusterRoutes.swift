@@ -74,7 +74,9 @@ package struct ClusterRoutes: Sendable {
     }
 
     /// Nothing that a stranger sends reaches the daemon's loop.
-    func respond(to request: HTTPRequest, _ exchange: HTTPExchange) {
+    ///
+    /// - Returns: the token of a valid join request, which needs a seat before ``join(_:with:)``.
+    func respond(to request: HTTPRequest, _ exchange: HTTPExchange) -> Credential? {
         let (path, query) = APIFront.split(request.head.uri)
         switch (request.head.method, path) {
         case (.GET, ClusterJoin.authorityPath):
@@ -88,7 +90,8 @@ package struct ClusterRoutes: Sendable {
         case (.POST, ClusterJoin.joinPath):
             do throws(StatusError) {
                 let join = try Self.authenticate(request.body, shell.view.withLockedValue { $0 })
-                onLoop(exchange) { try admit(join, with: $0, $1) }
+                let token = BootstrapToken("\(join.tokenID).\(join.tokenSecret)")
+                return token.map(Credential.bootstrapToken) ?? Credential.none
             } catch {
                 exchange.refuse(error)
             }
@@ -102,6 +105,22 @@ package struct ClusterRoutes: Sendable {
                 exchange.refuse(
                     StatusError(.notFound, "the server could not find the requested resource"))
             }
+        }
+        return nil
+    }
+
+    /// Serves a join request that has its seat, and gives the seat back.
+    func join(_ ticket: Ticket, with shell: isolated DaemonShell) {
+        guard let client = shell.exchanges[ticket] else { return }
+        let reply: Reply = { [shell] result in
+            Self.send(result, to: client.exchange)
+            shell.assumeIsolated { $0.cancel(ticket) }
+        }
+        do {
+            let join = try Self.authenticate(client.request.body, shell.core.view)
+            try admit(join, with: shell, reply)
+        } catch {
+            reply(.failure(error))
         }
     }
 
@@ -151,16 +170,7 @@ package struct ClusterRoutes: Sendable {
         _ exchange: HTTPExchange,
         _ answer: @escaping @Sendable (isolated DaemonShell, @escaping Reply) throws -> Void
     ) {
-        let reply: Reply = { result in
-            switch result {
-            case .success(let body):
-                exchange.respond(
-                    code: 200, headers: [("content-type", "application/json")], body: body)
-            case .failure(let error):
-                exchange.refuse(
-                    error as? StatusError ?? StatusError(.internalError, "\(error)"))
-            }
-        }
+        let reply: Reply = { Self.send($0, to: exchange) }
         shell.eventLoop.execute {
             shell.assumeIsolated { shell in
                 do {
@@ -169,6 +179,16 @@ package struct ClusterRoutes: Sendable {
                     reply(.failure(error))
                 }
             }
+        }
+    }
+
+    private static func send(_ result: Result<[UInt8], any Error>, to exchange: HTTPExchange) {
+        switch result {
+        case .success(let body):
+            exchange.respond(
+                code: 200, headers: [("content-type", "application/json")], body: body)
+        case .failure(let error):
+            exchange.refuse(error as? StatusError ?? StatusError(.internalError, "\(error)"))
         }
     }
 

@@ -56,6 +56,7 @@ extension DaemonShell {
         case .readSnapshot(let ticket, let metadata, let offset, let countMax):
             readSnapshot(ticket, metadata, offset: offset, countMax: countMax)
         case .respond(let ticket, let response): respond(ticket, response)
+        case .seated(let ticket): front?.routes.join(ticket, with: self)
         case .barrierPassed(let ticket, let refusal): resumeReads(behind: ticket, refusal)
         case .scan(let ticket, let scan): run(ticket, scan)
         case .beginWatch(let ticket, let contentType): beginWatch(ticket, contentType)
@@ -253,7 +254,7 @@ extension DaemonShell {
         }
     }
 
-    private func cancel(_ ticket: Ticket) {
+    func cancel(_ ticket: Ticket) {
         guard exchanges.removeValue(forKey: ticket) != nil
             || watches.removeValue(forKey: ticket) != nil
         else { return }

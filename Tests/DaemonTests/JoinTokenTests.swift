@@ -26,4 +26,18 @@ import Testing
         let rejection = machine.core.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in true }
         #expect(rejection?.code == code)
     }
+
+    @Test func `a flood of joins waits for seats, and is rejected beyond its queues`() throws {
+        var machine = try OneMachine()
+        for _ in 0..<10 { machine.wake(after: .milliseconds(20)) }
+        var join = APIRequest(.post, "/podmesh/v1/join", credential: .none)
+        join.bypassesAuthorizer = true
+        var tickets = TicketCounter()
+        for _ in 0..<2_000 { machine.give(.request(tickets.next(), join)) }
+        let seats = machine.seated.count
+        try #require((1...FairnessLimits().seats).contains(seats))
+        #expect(Set(machine.responses.values.map(\.code)) == [429])
+        machine.give(.cancelled(machine.seated[0]))
+        #expect(machine.seated.count == seats + 1)
+    }
 }

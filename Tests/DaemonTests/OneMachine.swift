@@ -29,6 +29,8 @@ struct OneMachine {
     private(set) var barriers: [Ticket: Int] = [:]
     /// What requests about identities were refused for.
     private(set) var identityRefusals: [Ticket: StatusError] = [:]
+    /// Requests for the shell that have got a seat.
+    private(set) var seated: [Ticket] = []
     private var proxy: ServiceProxy?
     var proxyRules: ProxyRules? { proxy?.rules }
     private(set) var areRulesProvisional: Bool?
@@ -158,6 +160,7 @@ struct OneMachine {
                 case .scan(let ticket, let scan):
                     scans.append((ticket, scan))
                     if isScanning { inputs.append(takeScan()) }
+                case .seated(let ticket): seated.append(ticket)
                 case .endWatch(let ticket): endedWatches.insert(ticket)
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error
                 case .setProxyRules(let newest, let isProvisional):

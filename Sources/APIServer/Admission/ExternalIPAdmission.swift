@@ -10,7 +10,8 @@ extension AdmissionPlugin {
         resources: [.services],
         validate: { write, evaluation throws(StatusError) in
             let key: ObjectKey = ClusterSettings.key
-            guard !externalIPs(of: write.document).isSubset(of: externalIPs(of: write.old)),
+            let before: Set<String> = write.old.map { AddressedService($0).externalIPs } ?? []
+            guard !AddressedService(write.document).externalIPs.isSubset(of: before),
                 let settings = evaluation.stored(
                     key.resource, namespace: key.namespace, name: key.name),
                 ClusterSettings(settings.json).isEnabled(.denyExternalIPs)
@@ -21,8 +22,14 @@ extension AdmissionPlugin {
                     + "(\(ClusterSettings.Field.denyExternalIPs.rawValue)); "
                     + "use a Service of type LoadBalancer")
         })
+}
 
-    private static func externalIPs(of service: JSON?) -> Set<String> {
-        Set((service?["spec"]?["externalIPs"]).strings)
-    }
+/// A view of the addresses that a `v1.Service` names itself.
+private struct AddressedService: KubernetesObject {
+    static var resource: Resource { .services }
+    var json: JSON
+
+    init(_ json: JSON) { self.json = json }
+
+    var externalIPs: Set<String> { Set((json["spec"]?["externalIPs"]).strings) }
 }

@@ -38,7 +38,7 @@ package struct APIRequest: Sendable, Equatable {
     package var reviewedClaims: [UInt8]?
     /// The ETag of the answer that the client has (`If-None-Match`).
     package var knownTag: String?
-    /// For the audit log: the shell serves this path by rules of its own.
+    /// The shell serves this path by rules of its own.
     package var bypassesAuthorizer = false
     /// Whether the path was one below `/watch/`.
     private let isWatchPath: Bool

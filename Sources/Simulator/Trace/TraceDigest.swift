@@ -65,7 +65,7 @@ enum TraceDigest {
             .watchGossip(let ticket), .forecastFailover(let ticket, _),
             .serveOpenIDKeys(let ticket), .scan(let ticket, _), .barrierPassed(let ticket, _),
             .gatherUsage(let ticket, _, _), .sign(let ticket, _), .callWebhook(let ticket, _),
-            .probeExtension(let ticket, _):
+            .probeExtension(let ticket, _), .seated(let ticket):
             digest.mix(ticket.number)
         case .runtime(let ticket, let request):
             digest.mix(ticket.number)

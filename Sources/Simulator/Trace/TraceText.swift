@@ -102,6 +102,7 @@ enum TraceText {
         case .answerCall(let ticket, let answer): "answer \(ticket.number): \(answer)"
         case .serveMetrics(let ticket, _): "metrics \(ticket.number)"
         case .serveMachineLogs(let ticket, _): "logs \(ticket.number)"
+        case .seated(let ticket): "seated \(ticket.number)"
         case .forecastFailover(let ticket, _): "failover \(ticket.number)"
         case .watchGossip(let ticket): "gossip \(ticket.number)"
         case .serveOpenIDKeys(let ticket): "keys \(ticket.number)"

@@ -56,7 +56,7 @@ extension World {
         case .issueToken(let ticket, let issue):
             answer(ticket, .response(issue.response(token: "token")))
         // The clients of a simulation speak to the API.
-        case .answerCall: break
+        case .answerCall, .seated: break
         case .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
             .forecastFailover(let ticket, _),
             .serveOpenIDKeys(let ticket), .watchGossip(let ticket), .gatherUsage(let ticket, _, _):
