@@ -102,7 +102,9 @@ var targets: [Target] = [
     library("ReplicatedStorage", uses: ["Objects"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
     library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
-    library("Simulator", uses: ["Daemon", "LogCompression"], with: [unwatchedAccesses]),
+    library(
+        "Simulator", uses: ["Daemon", "LogCompression", "ReplicatedStorage"],
+        with: [unwatchedAccesses]),
 
     // Shells: they do the I/O.
     library("HostSystem", uses: ["Base", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
