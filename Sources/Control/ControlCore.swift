@@ -90,6 +90,7 @@ package struct ControlCore: Sendable {
             wall = time
             return
         }
+        state.now = now
         take(input, at: now, into: &out)
         deadline = earliestDeadline
     }

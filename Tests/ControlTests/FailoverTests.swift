@@ -111,6 +111,27 @@ import Testing
         #expect(names(cluster, on: "machine-1").count == 1)
     }
 
+    @Test(arguments: ["2020-01-01T00:00:00Z", "2040-01-01T00:00:00Z"] as [JSON])
+    func `a wrong clock does not shorten the wait for a live node that is not Ready`(time: JSON) {
+        var cluster = ControlHarness.cluster()
+        let spec: JSON = ["tolerations": [Self.toleration("not-ready", 300)]]
+        cluster.user { $0.must(.create(.pods, LifecycleTests.pod("bare", on: "machine-1", spec))) }
+        cluster.run(for: .seconds(600))
+        cluster.silenceKubelet(of: "machine-1")
+        let taint: JSON = [
+            "key": "node.kubernetes.io/not-ready", "effect": "NoExecute", "timeAdded": time,
+        ]
+        let patch: JSON = [
+            "spec": ["taints": [taint]],
+            "status": ["conditions": [["type": "Ready", "status": "False"]]],
+        ]
+        cluster.user { $0.must(.patch(ObjectKey(.nodes, name: "machine-1"), patch)) }
+        cluster.run(for: .seconds(298))
+        #expect(cluster.api.all(.pods).map { Pod($0).isBeingDeleted } == [false])
+        cluster.run(for: .seconds(3))
+        #expect(cluster.api.all(.pods).allSatisfy { Pod($0).isBeingDeleted })
+    }
+
     @Test func `without a Ready replacement the original stays for 300 s`() {
         var cluster = running(in: .cluster(cpu: "100m"))
         cluster.fail("machine-1")

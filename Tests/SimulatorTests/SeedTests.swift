@@ -28,6 +28,7 @@ import Testing
         }
         tasks.append(SimulationTask(seed: 206_473_451, length: .storm, machines: 5))
         tasks.append(SimulationTask(seed: 77_478_529, length: .season, machines: 3))
+        tasks.append(SimulationTask(seed: 3_720_148_641, length: .season, machines: 3))
         tasks.append(SimulationTask(seed: 239, length: .season, machines: 3))
         _ = await Self.run(tasks)
     }

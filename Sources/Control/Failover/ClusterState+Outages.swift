@@ -68,8 +68,11 @@ extension ClusterState {
     /// have jumped, or differ from the writer's, so the monotonic clock bounds it.
     private func age(of time: WallTime, onMachine name: String, _ context: ControlContext) -> Span {
         let age = context.wall - time
-        let since: Instant = machines[name]?.since ?? leadsSince
-        return age < .zero ? context.now - since : min(age, context.now - since)
+        // A node that shuts down or is sick stops being Ready without a change in gossip.
+        let since: Instant = max(
+            machines[name]?.since ?? leadsSince, readinessChanges[name] ?? .zero)
+        guard age < .zero else { return min(age, context.now - since) }
+        return context.now - max(since, min(leadsSince, context.now))
     }
 }
 

@@ -69,6 +69,10 @@ package struct ClusterState: Sendable {
     private var contacts: [String: Instant] = [:]
     /// The same of machines that nobody has mentioned: those were in contact with no leader since.
     private(set) var leadsSince = Instant.distantFuture
+    /// The time of the present step.
+    var now = Instant.zero
+    /// When each Node was seen to become Ready, or to stop being so.
+    private(set) var readinessChanges: [String: Instant] = [:]
 
     /// A type within a namespace.
     private struct Scope: Hashable {
@@ -348,6 +352,9 @@ extension ClusterState {
         index(record, object)
         let change = ObjectChange(key: key, old: old, new: record, oldPod: oldPod)
         failover.follow(change, pods[key])
+        if key.resource == .nodes, let old, Node(old.json).isReady != Node(record.json).isReady {
+            readinessChanges[key.name] = now
+        }
         return change
     }
 
@@ -356,7 +363,10 @@ extension ClusterState {
         let oldPod = pods[key]
         unindex(old)
         objects[key] = nil
-        if key.resource == .nodes { nodeTable.remove(key.name) }
+        if key.resource == .nodes {
+            nodeTable.remove(key.name)
+            readinessChanges[key.name] = nil
+        }
         departing.remove(old.uid)
         assumed[key] = nil
         let change = ObjectChange(key: key, old: old, new: nil, oldPod: oldPod)
