@@ -1,5 +1,4 @@
 import Base
-import Glibc
 import HostSystem
 import Objects
 import ReplicatedStorage
@@ -13,9 +12,7 @@ struct AttachedVolume: Sendable {
     let directory: String?
 
     private var client: CephClient { device.client }
-    /// Holds the UID of the attachment once the volume is open.
-    private var record: String { "\(CephFiles.run)/\(device.image).attachment" }
-    private var isOpen: Bool { (try? SystemFile.text(of: record)) == attachmentUID }
+    private var isOpen: Bool { device.attachmentUID == attachmentUID }
 
     private func currentAttachment() async throws -> VolumeAttachment? {
         try await client.api.get(attachment).map(VolumeAttachment.init)
@@ -29,9 +26,16 @@ struct AttachedVolume: Sendable {
         let path: String = try await device.map()
         let after: [String] = try await client.watchers(of: device.image)
         guard let current = try await currentAttachment(),
-            let task = AttachmentPlanner.admission(under: current, before: before, after: after)
+            let admission = AttachmentPlanner.admission(
+                under: current, before: before, after: after)
         else { throw StorageError("the volume is no longer attached to this node") }
-        try await client.perform(task)
+        try await client.perform(admission)
+        // Of two, one is another node's. Without a record, the address only stays blocklisted.
+        if case let own = Set(after).subtracting(before), own.count == 1, let address = own.first {
+            try? await onThreadOfItsOwn {
+                try ClientRecords(client: client).add(address, of: device)
+            }
+        }
         // What the kernel read before the other clients were blocklisted may be out of date.
         try await execute(["blockdev", "--flushbufs", path])
         if try await client.isNew(device.image) {
@@ -47,16 +51,16 @@ struct AttachedVolume: Sendable {
             // Exit codes below 4 mean that the file system is sound now.
             let check: String = #"e2fsck -p "$0" >&2 || [ $? -lt 4 ]"#
             try await execute(["sh", "-c", check, path], limit: .unhurried)
-            let options: String = (["errors=remount-ro"] + mountOptions).joined(separator: ",")
+            let options: String = (["errors=remount-ro", "discard"] + mountOptions).joined(
+                separator: ",")
             try await execute(["mount", "-t", "ext4", "-o", options, path, directory])
         }
-        try File(opening: record, O_WRONLY | O_CREAT | O_TRUNC).write(Array(attachmentUID.utf8))
+        try device.setAttachmentUID(attachmentUID)
     }
 
     func close() async throws {
         let wasOpen: Bool = isOpen
         if let directory { try await Mounts.unmount(directory) }
-        unlink(record)
         guard try await device.unmap(), wasOpen else { return }
         // If this fails, the client is blocklisted although it is gone.
         guard let current = try? await currentAttachment() else { return }

@@ -38,29 +38,26 @@ struct CephClient: Sendable {
         (try? JSON(parsing: Array(text.utf8))) ?? .null
     }
 
-    func osdMap() async throws -> CephState {
-        CephState(map: try await ceph(["osd", "dump"]), status: .null)
-    }
-
-    func state() async throws -> CephState {
-        var state: CephState = CephState(
-            map: try await ceph(["osd", "dump"]), status: try await ceph(["status"]))
-        for osd in state.osds where osd.isUp {
+    func state(_ depth: StorageAction.Depth) async throws -> CephState {
+        // Only connecting waits for a quorum, and it takes no longer on a busy node.
+        let quorum: JSON = try await ceph(["--connect-timeout", "10", "quorum_status"])
+        let map: JSON = try await ceph(["osd", "dump"])
+        // An empty state would say that this node has been removed.
+        guard map["osds"]?.array != nil, quorum["monmap"] != nil else {
+            throw StorageError("cannot read the output of ceph osd dump or ceph quorum_status")
+        }
+        var state: CephState = CephState(map: map, quorum: quorum)
+        for osd in state.osds where osd.isUp && depth >= .groups {
             let groups: JSON? = try? await ceph([
                 "tell", "osd.\(osd.number)", "dump_pgstate_history",
             ])
-            state.addGroups(groups ?? .null)
+            state.addGroups(groups ?? .null, of: osd.number)
         }
-        state.images = try? await images()
+        if depth >= .images {
+            state.addChecks(try await ceph(["health"]))
+            state.pool = try? await contents()
+        }
         return state
-    }
-
-    func adjustPool(_ state: CephState) async throws {
-        for (name, value) in state.poolChanges {
-            try await ceph([
-                "osd", "pool", "set", "rbd", name, "\(value)", "--yes-i-really-mean-it",
-            ])
-        }
     }
 
     /// The forced election spares the wait for the lost monitor's lease.
@@ -71,17 +68,31 @@ struct CephClient: Sendable {
 
     // MARK: Images
 
-    /// The sizes of the volumes, without snapshots and temporary images.
-    func images() async throws -> [String: Int64] {
-        guard let entries = try await query("ls", "--long").array else {
+    private func names() async throws -> [String] {
+        guard let names = try await query("ls").array else {
             throw StorageError("cannot read the output of rbd ls")
         }
-        var sizes: [String: Int64] = [:]
-        for entry in entries where entry["snapshot"] == nil {
-            guard let name = entry["image"]?.string, !name.containsBytes(".") else { continue }
-            sizes[name] = entry["size"]?.integer
+        return names.compactMap(\.string)
+    }
+
+    func contents() async throws -> PoolContents {
+        let names: [String] = try await names()
+        // It lists all that it can open, and then fails if there are others.
+        let script: String = #"rbd --conf "$0" ls --long --format json || [ $? -lt 124 ]"#
+        let details: JSON = Self.json(try await execute(["sh", "-c", script, files.settings]))
+        guard details.array != nil else { throw StorageError("cannot read the output of rbd ls") }
+        return PoolContents(names: names, details: details)
+    }
+
+    func contents(besides known: Set<String>) async throws -> PoolContents {
+        var pool: PoolContents = try await contents()
+        for image in pool.sizes.keys where !known.contains(image) {
+            if (try? await isNew(image)) == true { pool.unused.insert(image) }
         }
-        return sizes
+        for image in pool.temporaryImages {
+            if (try? await watchers(of: image))?.isEmpty == false { pool.watched.insert(image) }
+        }
+        return pool
     }
 
     func size(of image: String) async throws -> Int64? {
@@ -102,20 +113,14 @@ struct CephClient: Sendable {
         try await rbd(["image-meta", "remove", image, Self.newMark])
     }
 
-    private func exists(_ image: String) async throws -> Bool {
-        try await query("ls").array?.contains(.string(image)) == true
+    func exists(_ image: String) async throws -> Bool { try await names().contains(image) }
+
+    func create(_ image: String, bytes: Int64) async throws {
+        try await rbd(["create", "--size", "\(bytes >> 20)M", image])
+        try await rbd(["image-meta", "set", image, Self.newMark, "true"])
     }
 
-    /// Under another name until it is marked, so that no image in use is ever marked.
-    private func create(_ image: String, bytes: Int64) async throws {
-        guard try await !exists(image) else { return }
-        let draft: String = image + ".new"
-        try await remove(draft)
-        try await rbd(["create", "--size", "\(bytes >> 20)M", draft])
-        try await rbd(["image-meta", "set", draft, Self.newMark, "true"])
-        try await rbd(["rename", draft, image])
-    }
-
+    /// It also finishes a removal that was cut off.
     func remove(_ image: String) async throws {
         guard try await exists(image) else { return }
         // It fails for an image that is half removed.
@@ -123,27 +128,14 @@ struct CephClient: Sendable {
         try await rbd(["rm", "--no-progress", image], limit: .minutes(60))
     }
 
-    func perform(_ task: StorageTask) async throws {
-        for step in task.steps {
-            switch step {
-            case .createImage(let image, let bytes): try await create(image, bytes: bytes)
-            case .growImage(let image, let bytes):
-                try await rbd(["resize", "--no-progress", "--size", "\(bytes >> 20)M", image])
-            case .removeImage(let image):
-                try await remove(image + VolumeArchive.cloneSuffix)
-                try await remove(image)
-            case .blocklist(let client):
-                // Without its nonce, an address stands for the whole node.
-                guard client.wholeMatch(of: /[0-9.]+:0\/[1-9][0-9]*/) != nil else {
-                    throw StorageError("\(client) is not the address of a Ceph client")
-                }
-                // On an overloaded node, attempts with the usual limit might never finish.
-                try await ceph(
-                    ["osd", "blocklist", "add", client, Self.blocklistSeconds], limit: .minutes(3))
-            case .write(let write): try await api.perform(write)
-            case .warn(let reason, let message):
-                try await api.perform(task.event(reason, message, at: .now))
-            }
+    func setBlocklisted(_ client: String, _ isBlocklisted: Bool) async throws {
+        // Without its nonce, an address stands for the whole node.
+        guard client.wholeMatch(of: /[0-9.]+:0\/[1-9][0-9]*/) != nil else {
+            throw StorageError("\(client) is not the address of a Ceph client")
         }
+        let change: [String] =
+            isBlocklisted ? ["add", client, Self.blocklistSeconds] : ["rm", client]
+        // On an overloaded node, attempts with the usual limit might never finish.
+        try await ceph(["osd", "blocklist"] + change, limit: .minutes(3))
     }
 }

@@ -1,10 +1,10 @@
+import HostSystem
 import ReplicatedStorage
 
 extension CephFiles {
     /// The text of `ceph.conf`.
     func settings(of cluster: StorageCluster) -> String {
-        let monitors: [String] =
-            cluster.members.isEmpty ? [address] : cluster.members.map(\.address)
+        let monitors: [String] = cluster.monitorAddresses(on: member?.name ?? node, at: address)
         return """
             # Written by podmesh, which undoes changes.
             [global]
@@ -30,6 +30,7 @@ extension CephFiles {
             public_addr = \(address)
             cluster_addr = \(address)
             crush_location = root=default
+            bdev_enable_discard = \(FileTree.target(of: block) != nil)
 
             """
     }
@@ -50,6 +51,8 @@ extension CephFiles {
         osd_pool_default_min_size = 1
         osd_pool_default_pg_autoscale_mode = off
         osd_scrub_auto_repair = true
+        # Checksums tell which copy is wrong, however many are.
+        osd_scrub_auto_repair_num_errors = 1000000000
         mon_allow_pool_size_one = true
         mon_clock_drift_allowed = 1
 
@@ -68,6 +71,10 @@ extension CephFiles {
         rbd_cache = false
         rbd_default_features = 1
         rbd_default_clone_format = 2
+
+        # Discards must not delay writes. The option has a new name since Ceph 18.2.5.
+        bdev_async_discard = true
+        bdev_async_discard_threads = 1
 
         # Memory. osd_memory_target cannot go below 896 MiB.
         bluestore_cache_autotune = false

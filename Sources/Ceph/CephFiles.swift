@@ -13,6 +13,8 @@ package struct CephFiles: Sendable {
     static let run: String = "/run/podmesh/ceph"
     /// Taken from the node's allocatable memory.
     static let memoryBytes: Int64 = 512 << 20
+    /// The same for each `qemu-storage-daemon`.
+    private static let clientMemoryBytes: Int64 = 48 << 20
 
     let root: String
     let node: String
@@ -33,10 +35,21 @@ package struct CephFiles: Sendable {
 
     var cluster: StorageCluster? { read("cluster.json").flatMap { StorageCluster(secret: $0) } }
     /// Written before the OSD is created, when its size is still zero.
-    var member: StorageMember? { read("member.json").flatMap { StorageMember($0) } }
-    var hasOSD: Bool { member?.bytes ?? 0 > 0 }
+    var member: StorageMember? {
+        var member: StorageMember? = read("member.json").flatMap { StorageMember($0) }
+        // 0.15.0 did not record it.
+        if member?.device == "" { member?.device = FileTree.target(of: block) ?? "" }
+        return member
+    }
 
-    package var reservedMemoryBytes: Int64 { member == nil ? 0 : Self.memoryBytes }
+    var goal: StorageGoal? { read("goal.json").flatMap { StorageGoal($0) } }
+
+    package var reservedMemoryBytes: Int64 {
+        let clients: Int = RBDDevice.images.count
+        return (member == nil ? 0 : Self.memoryBytes)
+            + (clients == 0 || RBDDevice.hasKernelClient
+                ? 0 : Int64(clients) * Self.clientMemoryBytes)
+    }
 
     private func read(_ name: String) -> JSON? {
         try? JSON(parsing: SystemFile.bytes(of: "\(root)/\(name)"))
@@ -51,15 +64,21 @@ package struct CephFiles: Sendable {
 
     func save(_ member: StorageMember) throws { try write("member.json", member.json.text) }
 
+    func save(_ goal: StorageGoal?) throws {
+        guard let goal else { return try Folder.remove("\(root)/goal.json") }
+        try write("goal.json", goal.json.text)
+    }
+
     func save(_ cluster: StorageCluster) throws {
-        guard member == nil || self.cluster?.fsid ?? cluster.fsid == cluster.fsid else {
-            throw StorageError(
-                "\(root) holds the replicated volumes of another cluster; move it away, and reboot")
-        }
-        try write("cluster.json", cluster.secret.text)
-        try write(
-            "keyring",
-            """
+        for (name, text) in contents(for: cluster) { try write(name, text) }
+    }
+
+    func isConfigured(for cluster: StorageCluster) -> Bool {
+        contents(for: cluster).allSatisfy { (try? SystemFile.text(of: "\(root)/\($0)")) == $1 }
+    }
+
+    private func contents(for cluster: StorageCluster) -> [(name: String, text: String)] {
+        let keyring: String = """
             [mon.]
             key = \(cluster.monitorKey)
             caps mon = "allow *"
@@ -68,24 +87,31 @@ package struct CephFiles: Sendable {
             caps mon = "allow *"
             caps osd = "allow *"
 
-            """)
-        try write("ceph.conf", settings(of: cluster))
+            """
+        return [
+            ("cluster.json", cluster.secret.text), ("keyring", keyring),
+            ("ceph.conf", settings(of: cluster)),
+        ]
     }
 
-    /// Held by whoever starts, stops or changes the daemons; nil while another process has it.
-    static func lock() throws -> File? {
+    /// A file in ``run``, locked until it is closed; nil while another has it.
+    static func lock(_ name: String) throws -> File? {
         mkdir("/run/podmesh", 0o755)
         try Folder.make(run)
-        let file: File = try File(opening: "\(run)/lock", O_RDWR | O_CREAT)
+        let file: File = try File(opening: "\(run)/\(name)", O_RDWR | O_CREAT)
         return flock(file.descriptor, LOCK_EX | LOCK_NB) == 0 ? file : nil
     }
 
-    static func awaitLock() async throws -> File {
-        for _ in 0..<100 {
-            if let file = try lock() { return file }
+    /// Held by whoever starts, stops or changes the daemons, or their files.
+    static func withLock<Value>(_ body: () async throws -> Value) async throws -> Value {
+        for _ in 0..<600 {
+            if let file = try lock("lock") {
+                defer { withExtendedLifetime(file) {} }
+                return try await body()
+            }
             try await Task.sleep(for: .milliseconds(100))
         }
-        throw StorageError("another \"podmesh storage\" command is running; wait for it")
+        throw StorageError("this node's storage is being changed; try again in a few minutes")
     }
 
     static func monitorAddress(_ address: String) -> String { "[v2:\(address):\(monitorPort)]" }

@@ -29,11 +29,14 @@ struct CephProcess: Sendable {
         return line?.contains(words[words.count - 1]) == true ? pid : nil
     }
 
-    /// Returns whether it had to be started.
-    @discardableResult
-    func keepRunning() async throws -> Bool {
+    func limitLog() {
         if (try? File(opening: log, O_RDONLY).size()) ?? 0 > Self.logBytesMax { truncate(log, 0) }
-        guard pid == nil else { return false }
+    }
+
+    /// Does nothing if it runs.
+    func start() async throws {
+        limitLog()
+        guard pid == nil else { return }
         guard let program = Programs.path(of: words[0]) else {
             throw StorageError("\(words[0]) is not installed; run \"podmesh storage enable\"")
         }
@@ -48,7 +51,6 @@ struct CephProcess: Sendable {
             Systemd.leaveUnit(forCgroup: "podmesh-ceph", process: pid)
             try? File(opening: "/proc/\(pid)/oom_score_adj", O_WRONLY).write(Array("-999".utf8))
         }
-        return true
     }
 
     /// Sets what the child inherits from this thread: `PR_SET_IO_FLUSHER` (prctl(2)), so that its
@@ -86,15 +88,15 @@ extension CephFiles {
         ["ceph-osd", "--no-mon-config", "--id", "\(member?.osd ?? 0)", "--conf", settings]
     }
 
-    var monitorProcess: CephProcess { Self.foreground("mon", monitorCommand) }
-    var osdProcess: CephProcess { Self.foreground("osd", osdCommand) }
+    func process(_ daemon: CephDaemon) -> CephProcess {
+        Self.foreground(daemon.rawValue, daemon == .osd ? osdCommand : monitorCommand)
+    }
 
     private static func foreground(_ name: String, _ words: [String]) -> CephProcess {
         CephProcess(name, [words[0], "--foreground"] + words.dropFirst())
     }
 
-    /// Those that have been set up.
-    var daemons: [CephProcess] {
-        (hasOSD ? [osdProcess] : []) + (Self.exists(monitor) ? [monitorProcess] : [])
+    func stopDaemons() async throws {
+        for daemon in CephDaemon.allCases { try await process(daemon).stop() }
     }
 }

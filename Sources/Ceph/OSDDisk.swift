@@ -1,4 +1,3 @@
-import APISchema
 import Base
 import Glibc
 import HostFacts
@@ -6,19 +5,9 @@ import HostSystem
 import Kubelet
 import ReplicatedStorage
 
-/// Where an OSD keeps its data.
-package enum OSDDisk: Sendable {
-    case file(bytes: Int64)
-    case device(String)
-
+extension OSDDisk {
     /// Where partition tables, file systems and BlueStore have their labels.
     private static let headBytes: Int = 4 << 20
-
-    /// Nil unless the size is a Kubernetes quantity such as `50Gi`.
-    package init?(size: String) {
-        guard let bytes = Quantity(size)?.value, bytes > 0 else { return nil }
-        self = .file(bytes: bytes)
-    }
 
     static func size(ofDevice path: String) throws -> Int64 {
         let file: File = try File(opening: path, O_RDONLY)
@@ -39,19 +28,18 @@ package enum OSDDisk: Sendable {
         return head.starts(with: "bluestore block device\n\(member.uuid)\n".utf8)
     }
 
-    /// Returns its size, or says why it cannot be this node's.
-    func check(_ files: CephFiles) async throws -> Int64 {
+    /// Returns it with its size, or says why it cannot be this node's.
+    func checked(_ files: CephFiles) async throws -> OSDDisk {
         let present: Int64 = files.member?.bytes ?? 0
         let (bytes, isSame): (Int64, Bool)
         var allocation: Int64 = 0
-        switch self {
-        case .file(let size):
-            (bytes, isSame) = ((size >> 20) << 20, FileTree.target(of: files.block) == nil)
+        if device.isEmpty {
+            (bytes, isSame) = (self.bytes, FileTree.target(of: files.block) == nil)
             allocation = bytes - ((try? Self.size(ofDevice: files.block)) ?? 0)
-        case .device(let path):
-            isSame = Self.holds(files.member, path)
-            if !isSame { try await Self.requireBlank(path) }
-            bytes = try Self.size(ofDevice: path)
+        } else {
+            isSame = Self.holds(files.member, device)
+            if !isSame { try await Self.requireBlank(device) }
+            bytes = try Self.size(ofDevice: device)
         }
         guard bytes >= StorageCluster.memberBytesMin else {
             throw StorageError("\(sizeText(bytes)) is too small; a storage node needs 2Gi")
@@ -70,7 +58,7 @@ package enum OSDDisk: Sendable {
                 "\(directory) can spare only \(sizeText(max(0, spare))) before the node comes "
                     + "under disk pressure; choose a smaller size, or free space")
         }
-        return bytes
+        return OSDDisk(device: device, bytes: bytes)
     }
 
     private static func requireBlank(_ path: String) async throws {
@@ -89,19 +77,26 @@ package enum OSDDisk: Sendable {
         }
     }
 
-    /// Creates or grows the OSD's `block`.
-    func provide(_ bytes: Int64, _ files: CephFiles) async throws {
+    /// Creates or grows the OSD's `block`. Since the command's check, a reboot may have given the
+    /// device's name to another.
+    func provide(_ files: CephFiles) async throws {
+        if files.member?.hasOSD != true { try Self.erase(files) }
+        guard try await checked(files) == self else {
+            throw StorageError(
+                "\(device) has another size now; run \"podmesh storage enable\" again")
+        }
         try Folder.make(files.osd)
-        guard case .device(let path) = self else {
+        guard !device.isEmpty else {
             try await execute(
                 ["fallocate", "--length", "\(bytes)", files.block], limit: .minutes(30))
             return
         }
         let aliases: String? = try? await execute([
-            "find", "-L", "/dev/disk/by-id", "-samefile", path,
+            "find", "-L", "/dev/disk/by-id", "-samefile", device,
         ])
-        let stable: Substring = aliases?.splitBytes(separator: "\n").min() ?? path[...]
+        let stable: Substring = aliases?.splitBytes(separator: "\n").min() ?? device[...]
         try await execute(["ln", "-sfn", String(stable), files.block])
+        try Folder.sync(files.osd, calls: DiskCalls())
     }
 
     /// Destroys this node's copies.

@@ -1,5 +1,5 @@
 import Base
-import Glibc
+import Foundation
 import HostSystem
 import ReplicatedStorage
 
@@ -34,6 +34,22 @@ struct RBDDevice: Sendable {
 
     private var file: String { "\(Self.exports)/\(image)" }
 
+    private var attachmentFile: String { "\(CephFiles.run)/\(image).attachment" }
+    private var mappingFile: String { "\(CephFiles.run)/\(image).mapping" }
+
+    /// That of the VolumeAttachment under which the volume is open.
+    var attachmentUID: String? { try? SystemFile.text(of: attachmentFile) }
+
+    func setAttachmentUID(_ uid: String?) throws {
+        guard let uid else { return try Folder.remove(attachmentFile) }
+        try File(opening: attachmentFile, O_WRONLY | O_CREAT | O_TRUNC).write(Array(uid.utf8))
+    }
+
+    /// Tells this mapping of the image from earlier ones. Nil once its client is known to be gone.
+    var mapping: String? { Self.line(of: mappingFile) }
+
+    var hasDied: Bool { daemon.pid == nil && path?.hasBytePrefix("/dev/loop") == true }
+
     private var daemon: CephProcess {
         let settings: String = client.files.settings.replacing(",", with: ",,")
         return CephProcess(
@@ -65,16 +81,18 @@ struct RBDDevice: Sendable {
     func map() async throws -> String {
         try Folder.make(Self.exports)
         _ = try File(opening: file, O_WRONLY | O_CREAT)
+        try File(opening: mappingFile, O_WRONLY | O_CREAT | O_TRUNC)
+            .write(Array(UUID().uuidString.utf8))
         if Self.hasKernelClient {
             // The kernel's client stalls for 24 s when the monitor that it talks to dies.
             let monitor: [String] =
-                client.files.monitorProcess.pid == nil
+                client.files.process(.monitor).pid == nil
                 ? [] : ["-m", CephFiles.monitorAddress(client.files.address)]
             try await client.rbd(
                 ["map", "--options", "noshare,noudev,ms_mode=prefer-crc", image] + monitor,
                 limit: .seconds(70))
         } else {
-            try await daemon.keepRunning()
+            try await daemon.start()
             let failure: String = "qemu-storage-daemon cannot open \(image); see \(daemon.log)"
             try await poll(for: .seconds(30), each: .milliseconds(20), or: failure) {
                 try Mounts.has(file)
@@ -87,6 +105,7 @@ struct RBDDevice: Sendable {
     /// Returns whether a client was there and has finished all its writes.
     @discardableResult
     func unmap() async throws -> Bool {
+        try setAttachmentUID(nil)
         let mapped: String? = path
         var isClean: Bool = mapped != nil
         if let mapped, !mapped.hasBytePrefix("/dev/loop") {
@@ -99,7 +118,7 @@ struct RBDDevice: Sendable {
             isClean = try await daemon.stop()
             try await Mounts.unmount(file)
         }
-        unlink(file)
+        for path in [file, mappingFile] { unlink(path) }
         return isClean
     }
 

@@ -67,17 +67,16 @@ struct StorageAPI: Sendable {
         }
         guard response.code != code else { return .none }
         guard (200..<300).contains(response.code) else {
-            throw StorageError("\(method) \(path): \(AdministrationClient.message(in: response))")
+            throw StorageError(
+                "\(method) \(path): \(AdministrationClient.message(in: response))",
+                isConflict: response.code == 409 || (response.code == 404 && method == .PATCH))
         }
         return try JSON(parsing: response.body)
     }
 }
 
-/// Says what went wrong, and what to do.
-struct StorageError: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
+extension StorageError {
+    init(_ error: any Error) { self = error as? StorageError ?? StorageError("\(error)") }
 }
 
 /// For a thread whose children must not inherit the daemon's priority.

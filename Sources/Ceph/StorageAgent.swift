@@ -1,5 +1,6 @@
 import APIResources
 import Base
+import Glibc
 package import HostSystem
 import JSON
 package import Logging
@@ -8,164 +9,118 @@ import Objects
 package import ReplicatedStorage
 import Store
 
-/// Runs replicated storage in a daemon: keeps Ceph running and, on the coordinator, relays verdicts
-/// and carries out the planners' tasks. Where storage is off, it only looks for the Secret.
+/// Runs a daemon's ``StorageCore``: it gives it the daemon's view, and performs its effects.
 package actor StorageAgent {
-    /// Each runs one at a time, and waits for no other: a deletion must not delay a failover.
-    private enum Job {
-        case supervision, attachments, volumes, report
-    }
+    package typealias Observe = @Sendable (_ members: [String]) async -> DaemonView
+
+    /// For the command that waits.
+    static let progressFile: String = "\(CephFiles.run)/progress"
 
     private let client: CephClient
     private let logger: Logger
-    private var cluster: StorageCluster?
-    private var clusterRevision: Revision?
-    private var relay: VerdictRelay = VerdictRelay()
-    private var lost: Set<String> = []
-    private var running: Set<Job> = []
-    private var due: [Job: Instant] = [:]
+    private var core: StorageCore
+    private var view: StorageView = StorageView()
     private var revision: Revision?
-    private var versions: [Revision] = []
-    private var objects: StorageObjects = StorageObjects()
-    private var lastError: String = ""
+    private var versions: (cluster: Revision?, report: Revision?, objects: [Revision]) = (
+        nil, nil, []
+    )
+    /// Whether the view has the objects that only the coordinator needs.
+    private var hasVolumes: Bool = false
+    private var lastLine: String = ""
     private var isShuttingDown: Bool = false
 
     package init(_ configuration: MachineConfiguration, _ logger: Logger) {
         client = CephClient(configuration)
+        core = StorageCore(node: client.files.node, address: client.files.address)
         self.logger = logger
     }
 
-    package func run(_ observe: @Sendable (_ members: [String]) async -> StorageView) async {
+    package func run(_ observe: @escaping Observe) async {
         while !isShuttingDown, !Task.isCancelled {
-            step(await observe(cluster?.members.map(\.name) ?? []))
-            try? await Task.sleep(for: .milliseconds(cluster == nil ? 1_000 : 100))
+            await refresh(observe)
+            try? await Task.sleep(for: .milliseconds(view.cluster == nil ? 1_000 : 100))
         }
     }
 
     /// Stops Ceph while the network is still up, so that the other nodes need not wait for it.
     package func shutDown() async {
         isShuttingDown = true
-        for daemon in client.files.daemons { _ = try? await daemon.stop() }
+        try? await client.files.stopDaemons()
     }
 
-    private func step(_ view: StorageView) {
-        if view.isCurrent, view[StorageCluster.key]?.modRevision != clusterRevision {
-            clusterRevision = view[StorageCluster.key]?.modRevision
-            cluster = view[StorageCluster.key].flatMap { StorageCluster(secret: $0.json) }
-            due = [:]
-        }
-        start(.supervision) { try await $0.supervise(isCurrent: view.isCurrent) }
-        guard let cluster, !cluster.members.isEmpty else { return }
-        relayVerdicts(view, cluster)
-        guard view.hasLeader, cluster.coordinator(among: view.alive) == client.files.node else {
-            return
-        }
-        readObjects(view)
-        start(.attachments) { await $0.attach() }
-        start(.volumes) { try await $0.provision(in: cluster) }
-        start(.report) { try await $0.report(on: cluster, view.report) }
-    }
-
-    /// - Parameter work: returns when it is to run again, if nothing changes.
-    private func start(
-        _ job: Job, _ work: @escaping @Sendable (isolated StorageAgent) async throws -> Span
-    ) {
-        guard due[job] ?? .zero <= .now, running.insert(job).inserted else { return }
-        due[job] = .distantFuture
-        Task {
-            var pause: Span = .seconds(5)
-            do { pause = try await work(self) } catch { log(error) }
-            due[job] = due[job].map { min($0, .now + pause) }
-            running.remove(job)
-        }
-    }
-
-    private func log(_ error: any Error) {
-        guard exchange(&lastError, with: "\(error)") != "\(error)" else { return }
-        logger.warning("replicated storage: \(error)")
-    }
-
-    private func supervise(isCurrent: Bool) async throws -> Span {
-        let files: CephFiles = client.files
-        guard cluster != nil || CephFiles.exists(files.root) else { return .unhurried }
-        guard let lock = try CephFiles.lock() else { return .seconds(1) }
-        defer { withExtendedLifetime(lock) {} }
-        for daemon in files.daemons where !isShuttingDown {
-            if try await daemon.keepRunning() { logger.info("started ceph-\(daemon.name)") }
-        }
-        if let cluster {
-            try await onThreadOfItsOwn { try files.save(cluster) }
-        } else if isCurrent, !CephFiles.exists(files.osd), !CephFiles.exists(files.monitor),
-            RBDDevice.images.isEmpty
+    private func refresh(_ observe: @escaping Observe) async {
+        let names: [String] = view.cluster?.members.flatMap { [$0.name, $0.remover] } ?? []
+        let daemon: DaemonView = await observe(names)
+        // Another refresh may have overtaken this one.
+        guard revision ?? daemon.snapshot.revision <= daemon.snapshot.revision else { return }
+        (view.isCurrent, view.hasLeader) = (daemon.isCurrent, daemon.hasLeader)
+        (view.alive, view.lost) = (daemon.alive, daemon.lost)
+        if daemon.isCurrent, case let newest = daemon[StorageCluster.key]?.modRevision,
+            exchange(&versions.cluster, with: newest) != newest
         {
-            try FileTree.remove(files.root)
+            (view.cluster, revision) = (daemon.cluster, nil)
+            // Who is alive was asked for the members before the change.
+            return await refresh(observe)
         }
-        return .seconds(3)
+        let isCoordinator: Bool = view.isCoordinator(client.files.node)
+        if exchange(&revision, with: daemon.snapshot.revision) != revision
+            || isCoordinator != hasVolumes
+        {
+            readObjects(daemon, isCoordinator: isCoordinator)
+        }
+        step(.view(view), observe)
     }
 
-    private func relayVerdicts(_ view: StorageView, _ cluster: StorageCluster) {
-        // Not at once: the failover needs the CPU more.
-        if exchange(&lost, with: view.lost) != lost { due[.report] = .now + .seconds(10) }
-        let osds: [Int64] = relay.osds(
-            of: cluster, alive: view.alive, lost: lost, on: client.files.node)
-        guard !osds.isEmpty else { return }
-        logger.info("marking the OSDs of lost nodes down", metadata: ["osds": "\(osds)"])
-        Task {
-            do { try await client.markDown(osds) } catch { log(error) }
+    private func readObjects(_ daemon: DaemonView, isCoordinator: Bool) {
+        guard view.cluster != nil else { return }
+        let report: Document? = daemon[StorageReport.key]
+        if exchange(&versions.report, with: report?.modRevision) != versions.report {
+            view.report = report.flatMap { StorageReport(configMap: $0.json) }
+        }
+        let resources: [Resource] =
+            [.storageClasses, .volumeAttachments]
+            + (isCoordinator ? [.persistentVolumeClaims, .persistentVolumes] : [])
+        let newest: [Revision] = resources.flatMap(daemon.documents).map(\.modRevision)
+        hasVolumes = isCoordinator
+        guard exchange(&versions.objects, with: newest) != newest else { return }
+        view.objects.version += 1
+        (view.objects.classes, view.objects.attachments) = (daemon.all(), daemon.all())
+        (view.objects.claims, view.objects.volumes) =
+            isCoordinator ? (daemon.all(), daemon.all()) : ([], [])
+    }
+
+    private func step(_ input: StorageInput, _ observe: @escaping Observe) {
+        guard !isShuttingDown else { return }
+        var out: Outbox<StorageEffect> = Outbox()
+        core.step(input, at: .now, into: &out)
+        for effect in out.take() {
+            switch effect {
+            case .perform(let ticket, let action): Task { await perform(ticket, action, observe) }
+            case .progress(let progress):
+                log(progress.text, isFailure: progress.isFailure)
+                try? File(opening: Self.progressFile, O_WRONLY | O_CREAT | O_TRUNC)
+                    .write(progress.json.bytes)
+            case .log(let text, let isError): log(text, isFailure: isError)
+            }
         }
     }
 
-    private func readObjects(_ view: StorageView) {
-        guard exchange(&revision, with: view.snapshot.revision) != revision else { return }
-        let resources: [Resource] = [
-            .persistentVolumeClaims, .persistentVolumes, .storageClasses, .volumeAttachments,
-        ]
-        guard
-            exchange(&versions, with: resources.flatMap(view.documents).map(\.modRevision))
-                != versions
-        else { return }
-        (objects.claims, objects.volumes) = (view.all(), view.all())
-        (objects.classes, objects.attachments) = (view.all(), view.all())
-        (due[.attachments], due[.volumes]) = (nil, nil)
-    }
-
-    private func attach() async -> Span {
-        let tasks: [StorageTask] = AttachmentPlanner.tasks(objects)
-        await withDiscardingTaskGroup { group in
-            for task in tasks.prefix(8) { group.addTask { await self.perform(task) } }
-        }
-        return .seconds(tasks.isEmpty ? 60 : 1)
-    }
-
-    private func provision(in cluster: StorageCluster) async throws -> Span {
-        guard !VolumePlanner.tasks(objects, cluster, images: [:]).isEmpty else {
-            return .minutes(1)
-        }
-        let images: [String: Int64] = try await client.images()
-        for task in VolumePlanner.tasks(objects, cluster, images: images) { await perform(task) }
-        due[.report] = due[.report].map { min($0, .now + .seconds(10)) }
-        return .seconds(30)
-    }
-
-    private func perform(_ task: StorageTask) async {
+    private func perform(_ ticket: Ticket, _ action: StorageAction, _ observe: @escaping Observe)
+        async
+    {
+        let result: StorageResult
         do {
-            try await client.perform(task)
+            result = .success(try await client.perform(action))
         } catch {
-            log(error)
-            try? await client.api.perform(task.event(task.failureReason, "\(error)", at: .now))
+            result = .failure(StorageError(error))
         }
+        await refresh(observe)
+        step(.finished(ticket, result), observe)
     }
 
-    private func report(on cluster: StorageCluster, _ last: StorageReport?) async throws -> Span {
-        let start: Instant = .now
-        let state: CephState? = try? await client.state()
-        guard self.cluster == cluster else { return .zero }
-        let report: StorageReport = StorageReport(cluster, state)
-        for write in report.writes where report != last { try await client.api.perform(write) }
-        if let state { try await client.adjustPool(state) }
-        guard report != last || state?.isSettled != true else { return .minutes(1) }
-        // On a slow machine, Ceph's tools would take the CPU that its recovery needs.
-        return min(.minutes(1), .seconds(5) + (Instant.now - start) * 3)
+    private func log(_ text: String, isFailure: Bool) {
+        guard exchange(&lastLine, with: text) != text else { return }
+        logger.log(level: isFailure ? .warning : .info, "replicated storage: \(text)")
     }
 
     /// For `podmesh doctor`.

@@ -8,7 +8,6 @@ import ReplicatedStorage
 
 /// `podmesh storage export` and `import`: a PVC's files in a tar file, or a block volume's bytes.
 package struct VolumeArchive: Sendable {
-    static let cloneSuffix: String = ".export"
     /// On the VolumeAttachment of an import that has found its volume new, and may be repeated.
     private static let begunAnnotation: String = "podmesh.io/import-begun"
 
@@ -104,33 +103,47 @@ package struct VolumeArchive: Sendable {
         try Folder.rename(draft, to: file, calls: DiskCalls())
     }
 
+    private func lease(_ image: String) async throws -> ImageLease {
+        // The daemon may be releasing what an interrupted command has left.
+        for _ in 0..<20 {
+            if let lease = try ImageLease(image, client: client) { return lease }
+            try await Task.sleep(for: .milliseconds(500))
+        }
+        throw StorageError("another export or import of the PVC is running; wait for it")
+    }
+
     /// Through a clone, because ext4 must replay its journal. Removes what an interrupted run left.
     private func withSnapshot(
         of image: String, isBlock: Bool, _ body: (String) async throws -> Void
     ) async throws {
-        let clone: RBDDevice = RBDDevice(image: image + Self.cloneSuffix, client: client)
-        let directory: String = "\(CephFiles.run)/\(clone.image)"
-        func cleanUp() async throws {
-            try await Mounts.unmount(directory)
-            try await clone.unmap()
-            try await client.remove(clone.image)
-            _ = try? await client.rbd(["snap", "rm", "\(image)@export"])
+        let lease: ImageLease = try await lease(PoolContents.clone(of: image))
+        let (clone, snapshot): (String, String) = (
+            lease.device.image, "\(image)@\(PoolContents.exportSnapshot)"
+        )
+        func removeClone() async throws {
+            try await client.remove(clone)
+            _ = try? await client.perform(.removeExportSnapshot(of: image))
         }
-        try await cleanUp()
+        try await lease.unmap()
+        try await removeClone()
         do {
-            try await client.rbd(["snap", "create", "\(image)@export"])
-            try await client.rbd(["clone", "\(image)@export", clone.image])
-            let device: String = try await clone.map()
-            try Folder.make(directory)
-            if !isBlock, try await !client.isNew(clone.image) {
-                try await execute(["mount", "-t", "ext4", "-o", "ro", device, directory])
+            try await client.rbd(["snap", "create", snapshot])
+            try await client.rbd(["clone", snapshot, clone])
+            let device: String = try await lease.device.map()
+            try Folder.make(lease.directory)
+            if !isBlock, try await !client.isNew(clone) {
+                try await execute(["mount", "-t", "ext4", "-o", "ro", device, lease.directory])
             }
-            try await body(isBlock ? device : directory)
+            try await body(isBlock ? device : lease.directory)
+            // Fails if the clone was taken for an interrupted export's, and swept.
+            _ = try await client.size(of: clone)
         } catch {
-            try? await cleanUp()
+            try? await lease.release()
+            try? await removeClone()
             throw error
         }
-        try await cleanUp()
+        try await lease.release()
+        try await removeClone()
     }
 
     package func `import`() async throws {
@@ -169,7 +182,8 @@ package struct VolumeArchive: Sendable {
         var attachment: VolumeAttachment = VolumeAttachment(
             driver: StorageCluster.driver, handle: image, persistentVolume: volume.name,
             node: client.files.node)
-        attachment.metadata.json["name"] = .string("import-\(volume.name)")
+        attachment.metadata.json["name"] = .string(
+            VolumeAttachment.importName(ofVolume: volume.name))
         let key: ObjectKey = attachment.key
         let earlier: VolumeAttachment = VolumeAttachment(try await client.api.get(key) ?? [:])
         let isResumed: Bool = earlier.metadata.annotations[Self.begunAnnotation] != nil
@@ -180,6 +194,12 @@ package struct VolumeArchive: Sendable {
                 attachment = VolumeAttachment(try await client.api.get(key) ?? [:])
                 return attachment.isAttached
             }
+            // The coordinator creates one that was lost.
+            try await poll(
+                for: .minutes(2), or: "the PVC has no image; see \"kubectl describe pvc\""
+            ) {
+                try await client.exists(image)
+            }
             guard try await client.isNew(image) || isResumed else { throw Self.notEmpty }
         } catch  where !isResumed {
             try await client.api.perform(.delete(key))
@@ -187,9 +207,11 @@ package struct VolumeArchive: Sendable {
         }
         try await client.api.perform(
             .patch(key, ["metadata": ["annotations": [Self.begunAnnotation: "true"]]]))
-        let directory: String = "\(CephFiles.run)/\(image).import"
+        let lease: ImageLease = try await lease(image)
+        try lease.note(attachmentUID: attachment.uid)
+        let directory: String = lease.directory
         let target: AttachedVolume = AttachedVolume(
-            device: RBDDevice(image: image, client: client), attachment: key,
+            device: lease.device, attachment: key,
             attachmentUID: attachment.uid, directory: claim.isBlock ? nil : directory)
         do {
             try Folder.make(directory)
@@ -203,11 +225,13 @@ package struct VolumeArchive: Sendable {
             }
         } catch {
             try? await target.close()
+            try? await lease.release()
             throw StorageError(
                 "\(error)\nRepeat the import, or give it up with \"kubectl delete volumeattachment "
                     + "\(key.name)\"")
         }
         try await target.close()
+        try await lease.release()
         try await client.api.perform(.delete(key))
     }
 }

@@ -22,6 +22,9 @@ package enum StorageTable {
                 volume["image"]?.string ?? "", size(volume["bytes"]), volume["pvc"]?.string ?? "-",
             ])
         }
+        for image in status["temporary"]?.array ?? [] {
+            volumes.append([image["image"]?.string ?? "", size(image["bytes"]), "(temporary)"])
+        }
         let problems: [String] = status["problems"].strings.map { "  ! \($0)" }
         return ([summary] + problems + ["", nodes.text, "", volumes.text]).joined(separator: "\n")
     }

@@ -6,7 +6,7 @@ import NodeMetrics
 import ReplicatedStorage
 
 extension DaemonShell {
-    func storageView(of members: [String]) -> StorageView { StorageView(core, members: members) }
+    func storageView(of members: [String]) -> DaemonView { DaemonView(core, members: members) }
 
     var storageReport: StorageReport? {
         storageView(of: core.gossip.sortedMembers.map(\.name.text)).report
@@ -24,5 +24,11 @@ extension DaemonShell {
             report.capacityBytes)
         text.add(
             .gauge, "podmesh_storage_free_bytes", "What is left for new volumes.", report.freeBytes)
+        text.add(
+            .gauge, "podmesh_storage_disk_read_errors",
+            "Reads of a storage node's disk that failed or returned wrong bytes.",
+            (storageView(of: []).cluster?.members ?? []).map {
+                ([("node", $0.name), ("device", $0.device)], "\($0.readErrors)")
+            })
     }
 }

@@ -19,6 +19,9 @@ package struct StorageReport: Sendable, Equatable {
     ]
     private static let growth: String = "run \"podmesh storage enable\" with a larger size"
 
+    /// How many problems of single volumes are listed.
+    private static let volumesMax: Int = 20
+
     package let health: Health
     package let capacityBytes: Int64
     /// What no volume has been promised; zero while that is unknown.
@@ -26,35 +29,69 @@ package struct StorageReport: Sendable, Equatable {
     /// Each says what is wrong and, after a semicolon, what to do.
     package private(set) var problems: [String] = []
 
-    /// - Parameter state: nil if the monitors do not respond.
-    package init(_ cluster: StorageCluster, _ state: CephState?) {
+    /// - Parameters:
+    ///   - state: nil if the monitors do not respond.
+    ///   - expected: the images that had a PersistentVolume before Ceph was asked.
+    package init(
+        _ cluster: StorageCluster, _ state: CephState?,
+        _ objects: StorageObjects = StorageObjects(), expected: Set<String> = []
+    ) {
         capacityBytes = cluster.capacityBytes
-        freeBytes = max(0, capacityBytes - (state?.images?.values.reduce(0, +) ?? capacityBytes))
-        guard let state else {
-            health = .unavailable
-            problems = [
-                "Ceph's monitors have no quorum; start the storage nodes, or if most are lost for "
-                    + "good, run \"podmesh storage recover\""
-            ]
-            return
+        let allocated: Int64? = state?.pool?.allocations(objects).values.reduce(0, +)
+        freeBytes = max(0, capacityBytes - (allocated ?? capacityBytes))
+        problems = state.map { Self.problems(of: cluster, $0) } ?? [MemberPlanner.noQuorum]
+        problems += cluster.members.compactMap(\.diskProblem)
+        if let pool = state?.pool {
+            problems += Self.problems(of: objects, pool, expected: expected).prefix(Self.volumesMax)
         }
-        var problems: [String] = cluster.members.filter {
-            state.osd(of: $0)?.isUp != true || !state.quorum.contains($0.name)
-        }.map {
-            "storage on \($0.name) is down; start it and read its /var/log/podmesh-ceph-*.log, or "
-                + "run \"podmesh storage disable \($0.name)\" if it is lost for good"
+        health = state?.pool == nil ? .unavailable : problems.isEmpty ? .healthy : .degraded
+    }
+
+    private static func problems(of cluster: StorageCluster, _ state: CephState) -> [String] {
+        let names: Set<String> = Set(state.monitors.keys).union(cluster.members.map(\.name))
+        var problems: [String] = names.sorted().compactMap { name in
+            let osd: CephState.OSD? = cluster[name].flatMap(state.osd)
+            if cluster[name]?.removal != nil {
+                return "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
+                    + "shows how far that has come"
+            }
+            guard osd?.isUp == true, state.quorum.contains(name) else {
+                return "storage on \(name) is down; start it and read its "
+                    + "/var/log/podmesh-ceph-*.log, or run \"podmesh storage disable \(name)\" if "
+                    + "it is lost for good"
+            }
+            return osd?.isIn == true
+                ? nil
+                : "storage on \(name) takes no data; run \"podmesh storage enable\" or "
+                    + "\"podmesh storage disable\" there"
         }
-        if !state.isSettled || state.images == nil || !state.poolChanges.isEmpty {
+        if state.pool == nil, state.osds.contains(where: { !$0.isUp }) {
+            problems.append(CephState.stalled)
+        } else if !state.isSettled || state.pool == nil || !state.poolChanges.isEmpty {
             problems.append("some data lacks copies; wait until they are rebuilt")
         }
         if let missing = cluster.missingProtection {
             problems.append("\(missing); run \"podmesh storage enable\" on three nodes")
         }
-        for (check, fix) in Self.fixes {
+        for (check, fix) in fixes {
             if let message = state.checks[check] { problems.append("\(message); \(fix)") }
         }
-        health = state.images == nil ? .unavailable : problems.isEmpty ? .healthy : .degraded
-        self.problems = problems
+        return problems
+    }
+
+    private static func problems(
+        of objects: StorageObjects, _ pool: PoolContents, expected: Set<String>
+    ) -> [String] {
+        let kept: [String] = objects.volumes.filter { !$0.isBeingDeleted }.compactMap(\.image)
+        let broken: [String] = kept.filter { pool.broken.contains($0) && expected.contains($0) }
+        return objects.claims(missingFrom: pool, expected: expected).map(\.lossProblem)
+            + broken.map {
+                "the image \($0) cannot be opened; delete its PVC, and restore the data"
+            }
+            + objects.attachments.filter(\.isImport).map {
+                "an import into \($0.persistentVolumeName ?? "") has not finished; if it was "
+                    + "interrupted, repeat it or run \"kubectl delete volumeattachment \($0.name)\""
+            }
     }
 
     package init?(configMap: JSON) {
@@ -75,7 +112,7 @@ package struct StorageReport: Sendable, Equatable {
         ]
     }
 
-    package var writes: [ObjectWrite] {
+    var writes: [ObjectWrite] {
         [
             .create(.configMaps, Self.key.emptyObject),
             .patch(Self.key, ["data": ["report": .string(json.text)]]),

@@ -63,6 +63,9 @@ struct SimulateCommand: AsyncParsableCommand {
         help: "Cut a node's power this long after the application is running: node-3@30s.")
     var failures: [FailureArgument] = []
 
+    @Flag(help: "Simulate replicated storage instead, for --seed or --seeds.")
+    var storage = false
+
     @Flag(help: .hidden)
     var worker = false
 
@@ -78,6 +81,9 @@ struct SimulateCommand: AsyncParsableCommand {
         guard (seeds ?? 1) > 0 else { throw ValidationError("--seeds must be at least 1") }
         guard (1...64).contains(jobs) else { throw ValidationError("--jobs must be from 1 to 64") }
         guard fresh == nil || hours != nil else { throw ValidationError("--fresh needs --hours") }
+        guard !storage || (hours == nil && duration == nil && file == nil) else {
+            throw ValidationError("--storage takes only --seed, --seeds and --trace")
+        }
         guard failures.isEmpty || file != nil else { throw ValidationError("--fail needs -f") }
         guard failures.allSatisfy({ $0.node <= nodes }) else {
             throw ValidationError("--fail names a node above --nodes \(nodes)")
@@ -88,6 +94,7 @@ struct SimulateCommand: AsyncParsableCommand {
         if worker { return SimulationWorker.serve() }
         if let file { return try tryOut(file) }
         let first = seed ?? .random(in: 0...UInt64(UInt32.max))
+        if storage { return try runStorage(from: first) }
         if seeds == nil, duration == nil, hours == nil {
             let task = SimulationTask(
                 seed: first, length: length ?? .storm, machines: machines ?? 3)
@@ -112,6 +119,20 @@ struct SimulateCommand: AsyncParsableCommand {
         guard let failure = report.failure else { return }
         print("replay at commit \(SourceCommit.text) with: \(task.command)")
         throw ExitCode(failure.kind.rawValue)
+    }
+
+    private func runStorage(from first: UInt64) throws {
+        var cuts = 0
+        for seed in (0..<(seeds ?? 1)).map({ first &+ UInt64($0) }) {
+            var simulation = StorageSimulation(seed: seed, trace: trace ? { print($0) } : nil)
+            if let failure = simulation.run() {
+                print("\(failure.kind.word) failure \(failure)")
+                print("replay with: podmesh simulate --storage --seed \(seed) --trace")
+                throw ExitCode(failure.kind.rawValue)
+            }
+            cuts += simulation.cutCount
+        }
+        print("storage has converged after \(cuts) power cuts, from seed \(first)")
     }
 
     private func tryOut(_ file: String) throws {

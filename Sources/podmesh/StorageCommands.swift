@@ -5,6 +5,7 @@ import ClusterAdmin
 import HostSystem
 import NodeConfiguration
 import NodeSetup
+import ReplicatedStorage
 
 extension ConfigurationOption {
     func storage() throws -> StorageAdministration {
@@ -23,7 +24,7 @@ struct StorageCommand: AsyncParsableCommand {
     struct Enable: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Make this node a storage node, or grow its storage.",
-            discussion: "Run it on three nodes. It is safe to repeat.")
+            discussion: "Run it on three nodes. It is safe to repeat, and goes on if interrupted.")
 
         @OptionGroup var machine: ConfigurationOption
 
@@ -38,15 +39,16 @@ struct StorageCommand: AsyncParsableCommand {
 
         func run() async throws {
             guard size == nil || device == nil,
-                let disk = size.flatMap({ OSDDisk(size: $0) }) ?? device.map(OSDDisk.device)
+                let disk = size.flatMap({ OSDDisk(size: $0) })
+                    ?? device.map({ OSDDisk(device: $0) }),
+                device != ""
             else { throw ValidationError("give either --size, such as 50Gi, or --device") }
             try requireRoot()
             let configuration: MachineConfiguration = try machine.read()
             if let skew = try await Doctor(configuration).clockSkew().first {
                 throw CleanExit.failure("Ceph needs synchronized clocks: \(skew)")
             }
-            try await StorageSetup(configuration) { remark("\($0)\n") }
-                .enable(on: disk, asDefault: asDefault)
+            try await machine.storage().enable(on: disk, asDefault: asDefault)
         }
     }
 
@@ -85,16 +87,21 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Recover: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Continue with this node's copies when the other storage nodes are lost.")
+            abstract: "Continue with the storage nodes that are left when the others are lost.")
 
         @OptionGroup var machine: ConfigurationOption
+
+        @Flag(help: "Give up all replicated data, because every storage node's disk is lost.")
+        var startOver: Bool = false
 
         @Flag(help: "Do not ask for confirmation.")
         var yes: Bool = false
 
         func run() async throws {
             try requireRoot()
-            try await machine.storage().recover { if !yes { try confirm() } }
+            func ask() throws { if !yes { try confirm() } }
+            guard startOver else { return try await machine.storage().recover(confirm: ask) }
+            try await machine.storage().startOver(confirm: ask)
         }
     }
 

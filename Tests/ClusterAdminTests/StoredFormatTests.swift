@@ -5,9 +5,11 @@ import ContainerRuntime
 import Disk
 import Foundation
 import HostSystem
+import JSON
 import Kubelet
 import PKI
 import Raft
+import ReplicatedStorage
 import Store
 import TestSupport
 import Testing
@@ -16,7 +18,8 @@ import Testing
 ///
 /// Each archive in `Tests/Formats` holds the `data` directory of a throwaway cluster of one node,
 /// and a `backup` of it. The ConfigMap `in-snapshot` is in its snapshot, `in-wal` only in its WAL.
-/// Since 0.14.0, `kubelet` has the records of one staged and published CSI volume.
+/// Since 0.14.0, `kubelet` has the records of one staged and published CSI volume. Since 0.15.0,
+/// `data` has a scheduled snapshot and Ceph's records. `test-upgrade` covers Ceph's own files.
 @Suite struct StoredFormatTests {
     func configMaps(in store: StoreCore) -> [String] {
         store.snapshot.list(.namespace(group: "", resource: "configmaps", namespace: "default"))
@@ -42,7 +45,35 @@ import Testing
         #expect(directories == ["/var/lib/podmesh/volumes", "/var/lib/volumes"])
     }
 
-    @Test(arguments: ["0.13.0", "0.14.0"])
+    @Test(arguments: ["0.15.0"])
+    func `the records of replicated storage open, and are written as they were`(version: String)
+        throws
+    {
+        let folder = try unpack(version)
+        func json(_ name: String) throws -> JSON {
+            try JSON(parsing: SystemFile.bytes(of: "\(folder.path)/data/ceph/\(name).json"))
+        }
+        let (secret, record) = try (json("cluster"), json("member"))
+        let member = try #require(StorageMember(record))
+        #expect(member.hasOSD && member.json == record)
+        let cluster = try #require(StorageCluster(secret: secret))
+        #expect(cluster.members == [member] && cluster.secret == secret)
+        let points = CSIFiles(root: "\(folder.path)/kubelet").mountPoints()
+        #expect(points.map(\.driver) == [StorageCluster.driver, StorageCluster.driver])
+    }
+
+    @Test(arguments: ["0.15.0"])
+    func `a scheduled snapshot opens`(version: String) throws {
+        let folder = try unpack(version)
+        let path = "\(folder.path)/data"
+        let names = try Folder.list("\(path)/backups").filter { $0.hasSuffix(".snapshot") }
+        let archive = try SnapshotArchive(
+            opening: "\(path)/backups/\(#require(names.first))",
+            with: KeyEnvelope.Opener(dataDirectory: path))
+        #expect(try archive.summary().objects > 0)
+    }
+
+    @Test(arguments: ["0.13.0", "0.14.0", "0.15.0"])
     func `the data directory, WAL, snapshot and backup open`(version: String) throws {
         let folder = try unpack(version)
         let path = "\(folder.path)/data"

@@ -42,6 +42,9 @@ struct Cluster: Sendable {
     /// The same with a fourth node, to change who stores.
     static let maintained = Cluster(
         of: 4, in: "maintained", networks: ["172.30.107"], option: "--installed")
+    /// The same, to break their storage.
+    static let repaired = Cluster(
+        of: 4, in: "repaired", networks: ["172.30.109"], option: "--installed")
     /// Two installed nodes, for what users bring from k3s.
     static let migrated = Cluster(
         of: 2, in: "migrated", networks: ["172.30.108"], option: "--installed")

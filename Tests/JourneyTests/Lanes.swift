@@ -18,7 +18,7 @@ actor Lanes {
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = [
         "Dashboard", "ForkBomb", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage",
-        "StorageMaintenance",
+        "StorageMaintenance", "StorageRepair",
     ]
 
     private var free = Array(0..<max(1, count))

@@ -22,6 +22,7 @@ extension JourneyTests {
 
     @Suite(.serialized, .running(.replicated)) struct SoakOfStorage {
         let cluster = Cluster.replicated
+        private let ceph = "ceph --conf podmesh/ceph/ceph.conf"
 
         @Test func `nor to random faults, with memory pressure and a full volume`() async throws {
             let trial = try await StorageTrial()
@@ -42,14 +43,49 @@ extension JourneyTests {
                       volumeMounts: [{name: data, mountPath: /data}]
                 """)
             let count = ProcessInfo.processInfo.environment["PODMESH_FAULTS"].flatMap { Int($0) }
+            // More OSD maps than the monitors keep.
+            try await run("printf 'osd set noout\\nosd unset noout\\n%.0s' $(seq 450) | \(ceph)")
+            var samples: [[Int]] = []
             for _ in 0..<(count ?? 100) {
                 try await trial.suffer(#require(StorageTrial.Fault.allCases.randomElement()))
+                samples.append(try await sample())
+                print("soak: KiB of memory and of the monitor's store: \(samples.last ?? [])")
             }
             try await trial.database.verifyAndDelete()
-            for node in cluster.names {
-                let sizes = try await cluster.shell(node, "ps -o rss= -C ceph-mon,ceph-osd | xargs")
-                print("soak: Ceph's daemons on \(node) take \(sizes.trimmed) KiB")
+            let early = samples.prefix((samples.count + 1) / 2)
+            for column in 0..<2 {
+                let limit = (early.map { $0[column] }.max() ?? 0) * 3 / 2
+                #expect(samples.allSatisfy { $0[column] <= limit }, "it levels off")
             }
+            try await eventually(within: .seconds(600), "old maps and entries are dropped") {
+                try await Task.sleep(for: .seconds(10))
+                let span = "/osdmap_first/ { first = $2 } /osdmap_last/ { print $2 - first }"
+                let maps = try await run("\(ceph) report | tr -d , | awk '\(span)'").filter(
+                    \.isNumber)
+                // Ceph's own entries, for OSDs that have restarted, expire within a day.
+                let entries = try await run("\(ceph) osd blocklist ls").matches(of: /:0\//).count
+                guard Int(maps) ?? .max <= 850, entries == 0 else {
+                    throw Failed("\(maps) maps, \(entries) entries")
+                }
+                return true
+            }
+        }
+
+        @discardableResult
+        private func run(_ script: String) async throws -> String {
+            try await cluster.administer("machine-1", script)
+        }
+
+        /// The memory of one node's monitor and OSD, and the size of the monitor's store.
+        private func sample() async throws -> [Int] {
+            let sizes = try await run(
+                """
+                ps -o rss= -C ceph-mon,ceph-osd | awk '{ sum += $1 } END { print sum }'
+                du -sk --apparent-size podmesh/ceph/mon | cut -f 1
+                """
+            ).split(separator: "\n").compactMap { Int($0) }
+            try #require(sizes.count == 2)
+            return sizes
         }
     }
 }

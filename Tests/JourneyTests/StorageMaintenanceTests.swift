@@ -56,11 +56,26 @@ extension JourneyTests {
                     "podmesh storage export new a.tar; podmesh storage import back a.tar", on: 2)
                 let filled = try await cluster.exec("new", "sh", "-c", "cat /dev/zero >/data/zeros")
                 #expect("\(filled)".contains("No space left"))
+                let full = try await usedBytes(of: "new")
+                _ = try await cluster.exec("new", "rm", "/data/zeros")
+                try await eventually("the freed blocks are discarded") {
+                    try await usedBytes(of: "new") <= full - 8 << 20
+                }
                 try await cluster.waitUntil(
                     "kubectl get --raw /api/v1/nodes/machine-4/proxy/metrics | "
                         + "grep '^kubelet_volume_stats_capacity.*new'")
             }
             try await cluster.run("grep precious /data/file", using: "back", on: "machine-2")
+        }
+
+        private func usedBytes(of claim: String) async throws -> Int {
+            try await cluster.onHost("kubectl exec \(claim) -- sync")
+            let usage = try await run(
+                """
+                rbd --conf podmesh/ceph/ceph.conf du --exact --format json \
+                    $(kubectl get pvc \(claim) --output jsonpath={.spec.volumeName})
+                """)
+            return try #require(usage.firstMatch(of: /"used_size":(\d+)/).flatMap { Int($0.1) })
         }
 
         private func useBlockVolume() async throws {
@@ -70,6 +85,8 @@ extension JourneyTests {
             try await cluster.withPod(using: "raw", on: "machine-2", isBlock: true) {
                 try await cluster.createClaim("raw", size: "64Mi", fields)
                 try await cluster.waitUntil("kubectl get pvc raw | grep 64Mi")
+                try await run(
+                    "kubectl get pvc raw -o jsonpath={.status.allocatedResources} | grep 64Mi")
                 #expect(
                     try await cluster.exec("raw", "blockdev", "--getsize64", "/data").trimmed
                         == "\(64 << 20)")

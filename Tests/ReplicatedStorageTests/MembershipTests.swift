@@ -2,23 +2,26 @@ import JSON
 import ReplicatedStorage
 import Testing
 
-@Suite struct MembershipTests {
-    /// - Parameter osds: `u` for each that is up, `d` for each that is down.
-    private func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2)
-        -> CephState
-    {
-        let list = osds.enumerated().map { number, letter -> JSON in
-            ["uuid": .string("u\(number)"), "up": letter == "u" ? 1 : 0, "up_from": 5]
-        }
-        let pool: JSON = ["size": size, "min_size": minSize, "pg_num": 1]
-        var state = CephState(
-            map: ["osds": .array(list), "pools": [pool]],
-            status: ["quorum_names": ["n0", "n1", "n2"]])
-        if isSettled { state.addGroups(["pgs": [["currently": "Started/Primary/Active/Clean"]]]) }
-        state.images = ["disk": 1 << 30]
-        return state
+/// - Parameter osds: `u` for each that is up, `d` for each that is down.
+func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2) -> CephState {
+    let list = osds.enumerated().map { number, letter -> JSON in
+        [
+            "osd": .integer(Int64(number)), "uuid": .string("u\(number)"),
+            "up": letter == "u" ? 1 : 0, "in": 1, "up_from": 5,
+        ]
     }
+    let pool: JSON = ["size": size, "min_size": minSize, "pg_num": 1]
+    var state = CephState(
+        map: ["osds": .array(list), "pools": [pool]],
+        quorum: ["quorum_names": ["n0", "n1", "n2"], "monmap": ["min_mon_release": 16]])
+    if isSettled {
+        state.addGroups(["pgs": [["currently": "Started/Primary/Active/Clean"]]], of: 0)
+    }
+    state.pool = .of(["disk": 1 << 30])
+    return state
+}
 
+@Suite struct MembershipTests {
     @Test(arguments: [
         ("uuuu", false, "afterDrain"), ("uuu", false, "2 of 3"), ("uuu", true, "now"),
         ("duu", false, "now"), ("udu", true, "may be needed"), ("u", true, "last copy"),
@@ -33,9 +36,12 @@ import Testing
     }
 
     @Test func `a write needs two copies once they are built, and also with a node down`() {
-        #expect(state("uu", size: 1, minSize: 1).poolChanges.map(\.value) == [2, 1])
+        #expect(
+            state("uu", size: 1, minSize: 1).poolChanges == [
+                .setPool("size", 2), .setPool("min_size", 1),
+            ])
         #expect(state("uu", isSettled: false, size: 2, minSize: 1).poolChanges.isEmpty)
-        #expect(state("uu", size: 2, minSize: 1).poolChanges.map(\.value) == [2])
+        #expect(state("uu", size: 2, minSize: 1).poolChanges == [.setPool("min_size", 2)])
         #expect(state("udd").poolChanges.isEmpty)
     }
 
@@ -45,6 +51,16 @@ import Testing
             states.map { StorageReport(.of(3), $0).health } == [
                 .healthy, .degraded, .degraded, .unavailable,
             ])
+    }
+
+    @Test func `a disk that has returned wrong bytes is named`() {
+        var cluster = StorageCluster.of(3)
+        cluster["n1"]?.device = "/dev/sdb"
+        cluster["n1"]?.readErrors = 6
+        let report = StorageReport(StorageCluster(secret: cluster.secret) ?? .of(3), state("uuu"))
+        #expect(report.health == .degraded)
+        #expect(
+            report.problems.map { $0.hasPrefix("the disk /dev/sdb on n1 has failed 6") } == [true])
     }
 
     @Test func `one node of the majority relays each verdict once`() {

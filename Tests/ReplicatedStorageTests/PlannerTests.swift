@@ -16,6 +16,19 @@ extension StorageCluster {
     }
 }
 
+extension PoolContents {
+    /// A name with an `@` is a snapshot.
+    static func of(_ sizes: [String: Int64], broken: [String] = []) -> PoolContents {
+        let details = sizes.map { name, bytes -> JSON in
+            let parts = name.split(separator: "@").map { JSON.string(String($0)) }
+            var entry: JSON = ["image": parts[0], "size": .integer(bytes)]
+            entry["snapshot"] = parts.dropFirst().first
+            return entry
+        }
+        return PoolContents(names: broken, details: .array(details))
+    }
+}
+
 @Suite struct PlannerTests {
     private var objects = StorageObjects()
     private static let driver: JSON = "rbd.podmesh.io"
@@ -44,6 +57,7 @@ extension StorageCluster {
     private func attachment(on node: String, client: JSON? = nil) -> VolumeAttachment {
         var attachment = VolumeAttachment(
             driver: StorageCluster.driver, handle: "disk", persistentVolume: "pv", node: node)
+        attachment.metadata.json["uid"] = .string(node)
         guard let client else { return attachment }
         attachment.json["status"] = ["attached": true]
         attachment.metadata.json["annotations"] = ["podmesh.io/ceph-clients": client]
@@ -51,24 +65,35 @@ extension StorageCluster {
         return attachment
     }
 
-    private func words(_ tasks: [StorageTask]) -> [String] {
-        tasks.flatMap(\.steps).map { step in
-            switch step {
-            case .createImage(let name, _): return "create \(name)"
+    private func words(_ tasks: [StorageTask]) -> [String] { words(tasks.flatMap(\.actions)) }
+
+    private func words(_ actions: [StorageAction]) -> [String] {
+        actions.compactMap { action in
+            switch action {
+            case .createImage: return nil
+            case .renameImage(_, let name): return "create \(name)"
             case .growImage(let name, _): return "grow \(name)"
             case .removeImage(let name): return "remove \(name)"
             case .blocklist(let client): return "blocklist \(client)"
-            case .warn(let reason, _): return reason
+            case .warn(let warning): return warning.reason
             case .write(.patch(_, let patch, _)):
                 #expect(patch["metadata"]?["resourceVersion"] != nil)
-                return patch["status"]?["attached"] == true ? "attach" : "patch"
+                let resizing = patch["status"]?["allocatedResourceStatuses"]?["storage"]?.string
+                return patch["status"]?["attached"] == true ? "attach" : resizing ?? "patch"
             case .write: return "write"
+            default: return "\(action)"
             }
         }
     }
 
-    private func plan(nodes: Int64 = 3, _ images: [String: Int64] = ["disk": 1 << 30]) -> [String] {
-        words(VolumePlanner.tasks(objects, .of(nodes), images: images))
+    private func plan(
+        nodes: Int64 = 3, _ images: [String: Int64] = ["disk": 1 << 30], broken: [String] = [],
+        expected: Set<String> = [], reserved: [String: Int64] = [:]
+    ) -> [String] {
+        words(
+            VolumePlanner.tasks(
+                objects, .of(nodes), .of(images, broken: broken), expected: expected,
+                reserved: reserved, on: "n0"))
     }
 
     @Test mutating func `nothing is overcommitted, and an interrupted task counts once`() {
@@ -76,12 +101,38 @@ extension StorageCluster {
         claim("b", "4Gi")
         claim("bound", "5Gi")
         let expected = ["create pvc-a", "write", "ProvisioningFailed", "VolumeResizeFailed"]
-        #expect(plan() == expected && plan(["disk": 1 << 30, "pvc-a": 4 << 30]) == expected)
+        #expect(plan() == expected)
+        #expect(plan(["disk": 1 << 30, "pvc-a": 4 << 30]) == Array(expected.dropFirst()))
+        #expect(
+            plan(["disk": 1 << 30, "pvc-a.n0.new": 4 << 30]) == ["remove pvc-a.n0.new"] + expected)
+    }
+
+    @Test mutating func `a snapshot, a broken image and a task under way take space too`() {
+        claim("a", "7680Mi")
+        #expect(plan([:]) == ["create pvc-a", "write"])
+        #expect(plan(["other@export": 1 << 30]) == ["ProvisioningFailed"])
+        #expect(plan([:], broken: ["disk"]) == ["ProvisioningFailed"])
+        #expect(plan([:], reserved: ["pvc-b": 1 << 30]) == ["ProvisioningFailed"])
+    }
+
+    @Test mutating func `a lost image is reported, and replaced only for an import`() {
+        claim("bound", "1Gi")
+        objects.attachments = [attachment(on: "n0", client: "pod")]
+        #expect(plan([:]) == [] && plan([:], expected: ["disk"]) == ["VolumeDataLost"])
+        objects.attachments[0].metadata.json["name"] = "import-pv"
+        #expect(plan([:]) == ["create disk"] && plan() == [] && plan([:], broken: ["disk"]) == [])
     }
 
     @Test mutating func `an image grows before its PersistentVolume, and never shrinks`() {
         claim("bound", "2Gi")
-        #expect(plan() == ["grow disk", "patch"] && plan(["disk": 3 << 30]) == ["patch"])
+        let growing = "ControllerResizeInProgress"
+        #expect(plan() == [growing, "grow disk", "patch"])
+        #expect(plan(["disk": 3 << 30]) == [growing, "patch"])
+        objects.claims[0].json["status"] = [
+            "allocatedResourceStatuses": ["storage": .string(growing)]
+        ]
+        objects.volumes[0].json["spec"]?["capacity"] = ["storage": "2Gi"]
+        #expect(plan(["disk": 2 << 30]) == ["NodeResizePending"])
     }
 
     @Test mutating func `what is unsupported or unprotected gets an Event`() {
@@ -101,7 +152,8 @@ extension StorageCluster {
         (objects.claims, objects.attachments) = ([], [attachment(on: "n1")])
         #expect(plan() == [])
         objects.attachments = []
-        #expect(plan() == (policy == "Delete" ? ["patch", "remove disk", "patch"] : ["patch"]))
+        let removal = policy == "Delete" ? ["patch", "remove disk.export", "remove disk"] : []
+        #expect(plan() == removal + ["patch"])
     }
 
     @Test mutating func `the old writer is blocklisted before another is attached`() {
@@ -109,14 +161,14 @@ extension StorageCluster {
         objects.attachments[0].metadata.json["deletionTimestamp"] = "2027-01-01T00:00:00Z"
         #expect(words(AttachmentPlanner.tasks(objects)) == ["blocklist old", "patch", "patch"])
         objects.attachments[0] = attachment(on: "n2")
-        #expect(words(AttachmentPlanner.tasks(objects)) == ["attach", "patch"])
+        #expect(words(AttachmentPlanner.tasks(objects)) == ["patch", "attach"])
     }
 
     @Test func `a node is recorded before it writes, or blocklists a stranger`() throws {
         var own = attachment(on: "n0", client: "before-reboot")
-        let task = try #require(
+        let admission = try #require(
             AttachmentPlanner.admission(under: own, before: ["x"], after: ["x", "y"]))
-        #expect(words([task]) == ["blocklist before-reboot", "patch", "blocklist x"])
+        #expect(words(admission) == ["blocklist before-reboot", "patch", "blocklist x"])
         #expect(AttachmentPlanner.admission(under: own, before: [], after: []) == nil)
         own.metadata.json["deletionTimestamp"] = "2027-01-01T00:00:00Z"
         #expect(AttachmentPlanner.admission(under: own, before: [], after: ["y"]) == nil)

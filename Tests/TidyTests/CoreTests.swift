@@ -6,7 +6,7 @@ import Testing
     private static let pureRooms = [
         "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store",
         "APISchema", "APITypes", "APIResources", "APIServer", "Control", "Kubelet",
-        "AddOns", "Services", "Daemon", "Simulator", "LogCompression",
+        "AddOns", "Services", "Daemon", "Simulator", "LogCompression", "ReplicatedStorage",
     ]
 
     private struct Ban: Sendable {

@@ -76,6 +76,7 @@ import Testing
             "podmesh",
             shells + [
                 "Base", "JSON", "Daemon", "Simulator", "Bench", "Foundation", "ArgumentParser",
+                "ReplicatedStorage",
             ]
         ),
     ]

@@ -21,31 +21,55 @@ package enum AttachmentPlanner {
         }
         var images: [String?: String] = [:]
         for volume in objects.volumes { images[volume.name] = volume.image }
-        var holders: [String?: String] = [:]
-        for one in own where one.isAttached { holders[images[one.persistentVolumeName]] = one.name }
+        let rivals: [String?: [VolumeAttachment]] = Dictionary(grouping: own) {
+            images[$0.persistentVolumeName]
+        }
         return own.compactMap { attachment in
             if attachment.isBeingDeleted, attachment.hasStorageFinalizer {
-                return StorageTask(
+                return task(
                     attachment, or: "FailedDetachVolume",
                     blocklist(clients(of: attachment)) + [.write(record([], in: attachment))])
             }
             guard !attachment.isAttached, !attachment.isBeingDeleted else { return nil }
             guard let image = images[attachment.persistentVolumeName] else {
-                return conclude(attachment, error: "its volumeHandle is no valid RBD image name")
+                return reject(attachment, "its volumeHandle is no valid RBD image name")
             }
-            let holder: String? = holders[image]
-            holders[image] = holder ?? attachment.name
-            return conclude(attachment, error: holder.map { "VolumeAttachment \($0) holds it" })
+            let all: [VolumeAttachment] = rivals[image] ?? []
+            if let holder = all.first(where: \.isAttached) {
+                return reject(attachment, held(by: holder))
+            }
+            let waiting: [VolumeAttachment] = all.filter { !$0.isBeingDeleted }
+            guard waiting.first?.uid == attachment.uid else { return nil }
+            // A task from an older view may be about to attach a rival. Either its write fails
+            // after this one has changed the rival, or this one fails after it.
+            let rejections: [StorageAction] = waiting.dropFirst().map {
+                status(of: $0, error: held(by: attachment))
+            }
+            return task(
+                attachment, or: "FailedAttachVolume",
+                rejections + [status(of: attachment, error: nil)])
         }
     }
 
-    private static func conclude(_ attachment: VolumeAttachment, error: String?) -> StorageTask? {
-        guard error == nil || error != attachment.attachError else { return nil }
+    private static func task(
+        _ attachment: VolumeAttachment, or reason: String, _ actions: [StorageAction]
+    ) -> StorageTask {
+        StorageTask(.attachment(attachment.name), or: attachment.warning(reason), actions)
+    }
+
+    private static func held(by holder: VolumeAttachment) -> String {
+        "VolumeAttachment \(holder.name) (UID \(holder.uid)) holds it"
+    }
+
+    private static func reject(_ attachment: VolumeAttachment, _ error: String) -> StorageTask? {
+        guard error != attachment.attachError else { return nil }
+        return task(attachment, or: "FailedAttachVolume", [status(of: attachment, error: error)])
+    }
+
+    private static func status(of attachment: VolumeAttachment, error: String?) -> StorageAction {
         let failure: JSON = error.map { ["message": .string($0)] } ?? .null
         let status: JSON = ["attached": .bool(error == nil), "attachError": failure]
-        return StorageTask(
-            attachment, or: "FailedAttachVolume",
-            [.write(attachment.patch(["status": status], subresource: "status"))])
+        return .write(attachment.patch(["status": status], subresource: "status"))
     }
 
     /// What a node does between mapping an image and writing to it; nil if it may not.
@@ -56,14 +80,12 @@ package enum AttachmentPlanner {
     ///   - after: those since.
     package static func admission(
         under attachment: VolumeAttachment, before: [String], after: [String]
-    ) -> StorageTask? {
+    ) -> [StorageAction]? {
         let own: [String] = after.filter { !before.contains($0) }
         guard attachment.isAttached, !attachment.isBeingDeleted, !own.isEmpty else { return nil }
         let earlier: [String] = clients(of: attachment)
-        return StorageTask(
-            attachment, or: "FailedMount",
-            blocklist(earlier) + [.write(record(own, in: attachment))]
-                + blocklist(before.filter { !earlier.contains($0) }))
+        return blocklist(earlier) + [.write(record(own, in: attachment))]
+            + blocklist(before.filter { !earlier.contains($0) })
     }
 
     /// None says that the node has unmapped the image.
@@ -76,12 +98,12 @@ package enum AttachmentPlanner {
         ])
     }
 
-    private static func clients(of attachment: VolumeAttachment) -> [String] {
+    package static func clients(of attachment: VolumeAttachment) -> [String] {
         (attachment.metadata.annotations[clientsAnnotation] ?? "").splitBytes(separator: ",")
             .map(String.init)
     }
 
-    private static func blocklist(_ clients: [String]) -> [StorageTask.Step] {
+    private static func blocklist(_ clients: [String]) -> [StorageAction] {
         clients.map { .blocklist(client: $0) }
     }
 }

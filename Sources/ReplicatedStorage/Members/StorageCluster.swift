@@ -2,37 +2,6 @@ import Base
 package import JSON
 package import Objects
 
-/// A node that runs a Ceph monitor and an OSD.
-package struct StorageMember: Sendable, Equatable {
-    package let name: String
-    package let address: String
-    /// Tells its OSD from a later one with the same number.
-    package let uuid: String
-    package var osd: Int64
-    package var bytes: Int64
-
-    package init(name: String, address: String, uuid: String, osd: Int64, bytes: Int64) {
-        (self.name, self.address, self.uuid) = (name, address, uuid)
-        (self.osd, self.bytes) = (osd, bytes)
-    }
-
-    package init?(_ json: JSON) {
-        guard let name = json["name"]?.string.flatMap({ MachineName($0) }),
-            let address = json["address"]?.string.flatMap({ IPv4Address($0) }),
-            let uuid = json["uuid"]?.string, let osd = json["osd"]?.integer,
-            let bytes = json["bytes"]?.integer, (0...1 << 56).contains(bytes)
-        else { return nil }
-        self.init(name: name.text, address: "\(address)", uuid: uuid, osd: osd, bytes: bytes)
-    }
-
-    package var json: JSON {
-        [
-            "name": .string(name), "address": .string(address), "uuid": .string(uuid),
-            "osd": .integer(osd), "bytes": .integer(bytes),
-        ]
-    }
-}
-
 /// The Ceph cluster's identity, keys and members: the Secret `podmesh-storage` in `kube-system`.
 package struct StorageCluster: Sendable, Equatable {
     package static let key: ObjectKey = ObjectKey(
@@ -51,6 +20,9 @@ package struct StorageCluster: Sendable, Equatable {
     package let founder: String
     /// By name.
     package private(set) var members: [StorageMember] = []
+    /// The Secret's resourceVersion and UID; empty in a node's own copy.
+    private(set) var version: String = ""
+    private(set) var uid: String = ""
 
     package init(fsid: String, monitorKey: String, adminKey: String, founder: String) {
         (self.fsid, self.founder) = (fsid, founder)
@@ -70,12 +42,20 @@ package struct StorageCluster: Sendable, Equatable {
             let adminKey = word("adminKey"), let founder = word("founder")
         else { return nil }
         self.init(fsid: fsid, monitorKey: monitorKey, adminKey: adminKey, founder: founder)
+        let metadata: ObjectMeta = ObjectMeta(secret["metadata"] ?? [:])
+        (version, uid) = (metadata.resourceVersion, metadata.uid)
         for (key, bytes) in data where key.hasBytePrefix("member.") {
             guard let member = (try? JSON(parsing: bytes)).flatMap({ StorageMember($0) }) else {
                 continue
             }
             self[member.name] = member
         }
+    }
+
+    /// Whatever the versions of the Secret are.
+    package static func == (left: StorageCluster, right: StorageCluster) -> Bool {
+        (left.fsid, left.monitorKey, left.adminKey, left.founder, left.members)
+            == (right.fsid, right.monitorKey, right.adminKey, right.founder, right.members)
     }
 
     package subscript(name: String) -> StorageMember? {
@@ -98,14 +78,38 @@ package struct StorageCluster: Sendable, Equatable {
         return secret
     }
 
-    /// Stores or removes one member, and leaves the others to the nodes that write them.
-    package func write(ofMember name: String) -> ObjectWrite {
-        .patch(Self.key, ["data": ["member.\(name)": secret["data"]?["member.\(name)"] ?? .null]])
+    /// Stores and removes members, unless the Secret has changed since it was read.
+    func write(_ changed: [StorageMember], removing names: [String] = []) -> ObjectWrite {
+        var patch: JSON = ["metadata": ["resourceVersion": .string(version)]]
+        for member in changed {
+            patch[path: ["data", "member.\(member.name)"]] =
+                .string(Base64.encode(member.json.bytes))
+        }
+        for name in names { patch[path: ["data", "member.\(name)"]] = .some(.null) }
+        return .patch(Self.key, patch)
+    }
+
+    /// The Secret goes last, since it says that the others are to go.
+    var deletions: [ObjectWrite] {
+        [Self.classKey, Self.driverKey, StorageReport.key].map { .delete($0) }
+            + [.delete(Self.key, uid: uid)]
+    }
+
+    /// Those that a node's Ceph tools ask. One that is given up would not respond, or for a quorum
+    /// of its own.
+    package func monitorAddresses(on node: String, at address: String) -> [String] {
+        let staying: [StorageMember] = members.filter { !$0.isGivenUp }
+        return staying.isEmpty ? [address] : staying.map { $0.name == node ? address : $0.address }
+    }
+
+    func leaving(besides name: String) -> StorageMember? {
+        members.first { $0.removal != nil && $0.name != name }
     }
 
     /// The sum of volumes that fits when all are full, also once a lost node's copies are rebuilt.
     /// OSDs weigh the same, so the smallest counts.
     package var capacityBytes: Int64 {
+        let members: [StorageMember] = members.filter { $0.removal == nil }
         // BlueStore needs room of its own, and Ceph stops rebuilding at 90%.
         let usable: Int64 = max(0, (members.map(\.bytes).min() ?? 0) - (1 << 30)) / 5 * 4
         // With few placement groups, an OSD may get half again its even share of three copies.
@@ -130,7 +134,7 @@ package struct StorageCluster: Sendable, Equatable {
     package static let classKey: ObjectKey = ObjectKey(.storageClasses, name: className)
     package static let driverKey: ObjectKey = ObjectKey(.csiDrivers, name: driver)
 
-    package static var classObjects: [ObjectWrite] {
+    static var classObjects: [ObjectWrite] {
         var csi: JSON = driverKey.emptyObject
         csi["spec"] = ["attachRequired": true, "fsGroupPolicy": "File"]
         var storageClass: JSON = classKey.emptyObject

@@ -16,10 +16,28 @@ package struct VolumeClaim: KubernetesObject {
     package var isBlock: Bool { spec["volumeMode"]?.string == "Block" }
 
     /// In whole MiB, and enough for ext4's journal.
-    var requestedBytes: Int64 {
+    package var requestedBytes: Int64 {
         let text: String = spec["resources"]?["requests"]?["storage"]?.string ?? ""
         let bytes: Int64 = min(1 << 56, max(16 << 20, Quantity(text)?.value ?? 0))
         return ((bytes - 1) >> 20 + 1) << 20
+    }
+
+    /// Of the image and the PersistentVolume that are provisioned for it.
+    var imageName: String { "pvc-\(uid)" }
+    package var title: String { "\(namespace)/\(name)" }
+
+    /// The size that an expansion has been promised.
+    var allocatedBytes: Int64? {
+        json["status"]?["allocatedResources"]?["storage"]?.string.flatMap { Quantity($0)?.value }
+    }
+
+    package var resizeStatus: String? {
+        json["status"]?["allocatedResourceStatuses"]?["storage"]?.string
+    }
+
+    var lossProblem: String {
+        "the data of PVC \(title) is lost; delete the PVC, or scale its workload to zero and run "
+            + "\"podmesh storage import --namespace \(namespace) \(name) FILE\""
     }
 
     /// The PV controller has found no existing volume for it.
@@ -76,6 +94,13 @@ package struct StorageClass: KubernetesObject {
     var parameters: [String: String] { json["parameters"].stringMap }
     var reclaimPolicy: JSON { json["reclaimPolicy"] ?? "Delete" }
     var mountOptions: JSON { json["mountOptions"] ?? [] }
+}
+
+extension VolumeAttachment {
+    /// That of `podmesh storage import`, which keeps Pods away until the volume is filled.
+    package static func importName(ofVolume name: String) -> String { "import-\(name)" }
+
+    var isImport: Bool { name == Self.importName(ofVolume: persistentVolumeName ?? "") }
 }
 
 extension KubernetesObject {

@@ -9,7 +9,7 @@ package import ReplicatedStorage
 import Store
 
 /// What the ``StorageAgent`` sees of its daemon.
-package struct StorageView: Sendable {
+package struct DaemonView: Sendable {
     let snapshot: Snapshot
     /// Before, the Store may be an old one.
     let isCurrent: Bool
@@ -42,6 +42,12 @@ package struct StorageView: Sendable {
     subscript(key: ObjectKey) -> Document? {
         snapshot[
             Key(group: "", resource: key.resource.plural, namespace: key.namespace, name: key.name)]
+    }
+
+    package var cluster: StorageCluster? {
+        self[StorageCluster.key]
+            .flatMap { StoredObject.read($0.bytes, resourceVersion: $0.modRevision.number) }
+            .flatMap { StorageCluster(secret: $0) }
     }
 
     func documents(_ resource: Resource) -> [Document] {

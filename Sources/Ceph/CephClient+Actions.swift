@@ -1,0 +1,92 @@
+import Base
+import HostSystem
+import Objects
+import ReplicatedStorage
+
+/// Carries out the effects of ``StorageCore``.
+extension CephClient {
+    /// Without a manager their number cannot change later.
+    private static let placementGroups: String = "32"
+
+    func perform(_ actions: [StorageAction]) async throws {
+        for action in actions { _ = try await perform(action) }
+    }
+
+    func perform(_ action: StorageAction) async throws -> StorageResponse {
+        let local: LocalCeph = LocalCeph(files: files)
+        switch action {
+        case .inspectNode: return .node(try await local.inspect())
+        case .inspectClients:
+            return .clients(try await onThreadOfItsOwn { ClientRecords(client: self).inspect() })
+        case .inspectCeph(let depth): return .ceph(try await state(depth))
+        case .listImages(let known):
+            let pool: PoolContents = try await contents(besides: known)
+            // A read responds once this node has every write that was acknowledged before it.
+            _ = try await api.get(StorageReport.key)
+            return .images(pool)
+        case .write(let write): try await api.perform(write)
+        case .warn(let warning): try await api.perform(warning.write(at: .now))
+        case .createCluster: try await api.perform(.create(.secrets, local.newCluster().secret))
+        case .saveCluster, .saveMember, .setGoal, .start, .stop, .createMonitor, .injectMonitors,
+            .discardMonitor, .provideDisk, .formatOSD, .expandOSD, .eraseOSD, .removeFiles:
+            try await CephFiles.withLock { try await change(local, action) }
+        case .removeMonitor(let name): try await ceph(["mon", "rm", name])
+        case .registerOSD(let uuid): try await ceph(["osd", "new", uuid])
+        case .markIn(let osd):
+            for verb in ["rm-noup", "in"] { try await ceph(["osd", verb, "\(osd)"]) }
+        case .markOut(let osd): try await ceph(["osd", "out", "\(osd)"])
+        case .markDown(let osds): try await markDown(osds)
+        case .holdDown(let osd):
+            for verb in ["add-noup", "down"] { try await ceph(["osd", verb, "\(osd)"]) }
+        case .purge(let osd):
+            // `osd purge` asks the manager first.
+            try await ceph(["osd", "purge-actual", "\(osd)", "--yes-i-really-mean-it"])
+        case .createPool:
+            try await ceph(["osd", "pool", "create", "rbd", Self.placementGroups])
+            try await rbd(["pool", "init"], limit: .minutes(5))
+        case .setPool(let name, let value):
+            try await ceph([
+                "osd", "pool", "set", "rbd", name, "\(value)", "--yes-i-really-mean-it",
+            ])
+        case .requireRelease(let name): try await ceph(["osd", "require-osd-release", name])
+        case .trimMaps(let epoch):
+            // OSDs say which maps they no longer need only while they talk to a manager.
+            try await ceph(["tell", "mon.*", "config", "set", "mon_osd_force_trim_to", "\(epoch)"])
+        case .blocklist(let client): try await setBlocklisted(client, true)
+        case .unblocklist(let client): try await setBlocklisted(client, false)
+        case .createImage(let image, let bytes): try await create(image, bytes: bytes)
+        case .renameImage(let image, let name): try await rbd(["rename", image, name])
+        case .growImage(let image, let bytes):
+            try await rbd(["resize", "--no-progress", "--size", "\(bytes >> 20)M", image])
+        case .removeImage(let image): try await remove(image)
+        case .removeExportSnapshot(let image):
+            try await rbd([
+                "snap", "rm", "--no-progress", "\(image)@\(PoolContents.exportSnapshot)",
+            ])
+        case .releaseImage(let image): try await ImageLease(image, client: self)?.release()
+        case .forgetClient(let address): try ClientRecords(client: self).forget(address)
+        }
+        return .done
+    }
+
+    private func change(_ local: LocalCeph, _ action: StorageAction) async throws {
+        switch action {
+        case .saveCluster(let cluster): try await onThreadOfItsOwn { try files.save(cluster) }
+        case .saveMember(let member): try await onThreadOfItsOwn { try files.save(member) }
+        case .setGoal(let goal, let old):
+            try await onThreadOfItsOwn { if files.goal == old { try files.save(goal) } }
+        case .start(let daemon): try await files.process(daemon).start()
+        case .stop(let daemon): try await files.process(daemon).stop()
+        case .createMonitor(let isFirst): try await local.createMonitor(isFirst: isFirst)
+        case .injectMonitors(let addresses): try await local.inject(monitors: addresses)
+        case .discardMonitor: try await onThreadOfItsOwn { try local.discardMonitor() }
+        case .provideDisk(let disk): try await disk.provide(files)
+        case .formatOSD: try await local.formatOSD()
+        case .expandOSD: try await local.expandOSD()
+        case .eraseOSD: try await onThreadOfItsOwn { try local.eraseOSD() }
+        // A command may have set a goal since the node was inspected.
+        case .removeFiles: if files.goal == nil { try FileTree.remove(files.root) }
+        default: preconditionFailure("\(action) changes no file or daemon of the node")
+        }
+    }
+}

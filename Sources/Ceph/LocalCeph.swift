@@ -1,0 +1,161 @@
+import Base
+import Foundation
+import HostSystem
+import JSON
+import ReplicatedStorage
+
+/// This node's monitor and OSD. Call its methods that change them with ``CephFiles/withLock(_:)``.
+struct LocalCeph: Sendable {
+    let files: CephFiles
+
+    private static let mapFile: String = "\(CephFiles.run)/monmap"
+
+    /// What its files say.
+    var stored: LocalStorage {
+        var local: LocalStorage = LocalStorage()
+        (local.cluster, local.member, local.goal) = (files.cluster, files.member, files.goal)
+        local.isConfigured = local.cluster.map(files.isConfigured) ?? false
+        local.hasMonitor = CephFiles.exists(files.monitor)
+        local.hasRemains = CephFiles.exists(files.osd) || !RBDDevice.images.isEmpty
+        return local
+    }
+
+    func inspect() async throws -> LocalStorage {
+        guard CephFiles.exists(files.root) else { return LocalStorage() }
+        var local: LocalStorage = try await onThreadOfItsOwn {
+            var local: LocalStorage = stored
+            guard local.member != nil else { return local }
+            for daemon in CephDaemon.allCases where files.process(daemon).pid != nil {
+                files.process(daemon).limitLog()
+                local.running.insert(daemon)
+            }
+            if let status = AdminSocket.ask(.monitor, ["prefix": "mon_status"]),
+                status["monmap"] != nil
+            {
+                local.monitors = CephState.monitors(in: status)
+                local.isInQuorum = ["leader", "peon"].contains(status["state"])
+            }
+            let counters: JSON? =
+                AdminSocket.ask(.osd, ["prefix": "perf dump", "logger": "bluestore"])?["bluestore"]
+            // Checksum errors are among them. The counter lost its prefix in Ceph 17.
+            local.readErrors =
+                (counters?["read_eio"] ?? counters?["bluestore_read_eio"])?.integer ?? 0
+            return local
+        }
+        if local.hasMonitor, !local.running.contains(.monitor) {
+            local.monitors = try? await CephFiles.withLock { try await storedMonitors() }
+        }
+        return local
+    }
+
+    /// From the store of a monitor that does not run.
+    private func storedMonitors() async throws -> [String: String] {
+        try await execute(files.monitorCommand + ["--extract-monmap", Self.mapFile])
+        let text: String = try await execute(["monmaptool", "--print", Self.mapFile])
+        let pairs: [(String, String)] = text.matches(of: /v2:([0-9.]+):\S+ mon\.(\S+)/).map {
+            (String($0.2), String($0.1))
+        }
+        return Dictionary(pairs) { $1 }
+    }
+
+    /// The monitors add Ceph's features to it when they have a quorum.
+    private func writeMap(_ addresses: [String: String]) async throws {
+        let entries: [String] = addresses.sorted(by: <).flatMap {
+            ["--addv", $0, CephFiles.monitorAddress($1)]
+        }
+        let fsid: String = files.cluster?.fsid ?? ""
+        try await execute(
+            ["monmaptool", "--create", "--clobber", "--fsid", fsid] + entries + [Self.mapFile])
+    }
+
+    func createMonitor(isFirst: Bool) async throws {
+        if isFirst {
+            try await writeMap([files.member?.name ?? files.node: files.address])
+        } else {
+            try await execute([
+                "ceph", "--conf", files.settings, "mon", "getmap", "-o", Self.mapFile,
+            ])
+        }
+        let draft: String = files.monitor + ".new"
+        try FileTree.remove(draft)
+        let options: [String] = [
+            "--mon-data", draft, "--monmap", Self.mapFile, "--keyring", files.keyring,
+        ]
+        try await execute(files.monitorCommand + ["--mkfs"] + options, limit: .minutes(5))
+        try await Self.sync(draft)
+        try Folder.rename(draft, to: files.monitor, calls: DiskCalls())
+        try Folder.sync(files.root, calls: DiskCalls())
+    }
+
+    func inject(monitors: [String: String]) async throws {
+        try await writeMap(monitors)
+        try await execute(
+            files.monitorCommand + ["--inject-monmap", Self.mapFile], limit: .minutes(5))
+    }
+
+    /// Renamed first, so that no monitor starts on half of a store.
+    func discardMonitor() throws {
+        let draft: String = files.monitor + ".new"
+        try FileTree.remove(draft)
+        guard CephFiles.exists(files.monitor) else { return }
+        try Folder.rename(files.monitor, to: draft, calls: DiskCalls())
+        try Folder.sync(files.root, calls: DiskCalls())
+        try FileTree.remove(draft)
+    }
+
+    func formatOSD() async throws {
+        guard let member = files.member else { throw StorageError("the node has no member record") }
+        let keyring: String = try await execute([
+            "ceph", "--conf", files.settings, "auth", "get-or-create", "osd.\(member.osd)", "mon",
+            "allow profile osd", "osd", "allow *",
+        ])
+        try files.write("osd.keyring", keyring)
+        try await execute(
+            files.osdCommand + ["--mkfs", "--osd-uuid", member.uuid], limit: .minutes(30))
+        try await Self.sync(files.osd)
+    }
+
+    func expandOSD() async throws {
+        let tool: [String] = ["env", "CEPH_CONF=\(files.settings)", "ceph-bluestore-tool"]
+        try await execute(tool + ["bluefs-bdev-expand", "--path", files.osd], limit: .minutes(30))
+        try await Self.sync(files.osd)
+    }
+
+    func eraseOSD() throws {
+        try OSDDisk.erase(files)
+        for name in ["osd.keyring", "member.json"] { try FileTree.remove("\(files.root)/\(name)") }
+    }
+
+    private static func sync(_ directory: String) async throws {
+        try await execute(["find", directory, "-exec", "sync", "{}", "+"], limit: .minutes(5))
+    }
+
+    /// The OSDs of each placement group by the last map in the monitor's store, which needs no
+    /// quorum: those that served it, and those that would if all were up. It stops the monitor.
+    func holders() async throws -> [String: Set<Int64>] {
+        let map: String = "\(CephFiles.run)/osdmap"
+        try await files.process(.monitor).stop()
+        try await execute([
+            "ceph-monstore-tool", files.monitor, "get", "osdmap", "--", "--out", map,
+        ])
+        var holders: [String: Set<Int64>] = [:]
+        for options in [[], ["--mark-up-in"]] {
+            let text: String = try await execute(
+                ["osdmaptool", map, "--test-map-pgs-dump"] + options)
+            for match in text.matches(of: /\n(\d+\.[0-9a-f]+)\t\[([0-9,]*)\]/) {
+                holders[String(match.1), default: []]
+                    .formUnion(match.2.splitBytes(separator: ",").compactMap { Int64($0) })
+            }
+        }
+        return holders
+    }
+
+    func newCluster() async throws -> StorageCluster {
+        func key() async throws -> String {
+            try await execute(["ceph-authtool", "--gen-print-key"]).filter { !$0.isNewline }
+        }
+        return StorageCluster(
+            fsid: UUID().uuidString.lowercased(), monitorKey: try await key(),
+            adminKey: try await key(), founder: files.node)
+    }
+}

@@ -1,0 +1,103 @@
+package import Objects
+
+/// One command, or one look. Each can be repeated, and cut off anywhere.
+package enum StorageAction: Sendable, Equatable {
+    /// How much ``inspectCeph(_:)`` finds out. Each includes those before it.
+    package enum Depth: Sendable, Comparable {
+        case maps
+        /// Asks every OSD for its placement groups.
+        case groups
+        /// Health checks, and the images if the pool responds.
+        case images
+    }
+
+    case inspectNode
+    case inspectClients
+    /// Fails without a quorum.
+    case inspectCeph(Depth)
+    /// Also finds out which of the other images were never used. It responds only when the node's
+    /// view of the API is as new as the list.
+    case listImages(known: Set<String>)
+
+    /// A patch is a JSON merge patch. To create what exists, or delete what does not, succeeds.
+    case write(ObjectWrite)
+    case warn(StorageWarning)
+    /// Stores a Secret with new keys, and this node as the founder, unless there is one.
+    case createCluster
+
+    // This node's files and processes.
+    case saveCluster(StorageCluster)
+    case saveMember(StorageMember)
+    /// Does nothing if a command has set another goal since.
+    case setGoal(StorageGoal?, replacing: StorageGoal?)
+    case start(CephDaemon)
+    case stop(CephDaemon)
+    case createMonitor(isFirst: Bool)
+    /// Replaces the stopped monitor's map: addresses by name.
+    case injectMonitors([String: String])
+    case discardMonitor
+    /// Fails for a device that holds other data.
+    case provideDisk(OSDDisk)
+    case formatOSD
+    case expandOSD
+    /// Destroys this node's copies, and then its member record.
+    case eraseOSD
+    case removeFiles
+
+    // Ceph's maps.
+    case removeMonitor(String)
+    case registerOSD(uuid: String)
+    case markIn(osd: Int64)
+    case markOut(osd: Int64)
+    /// They mark themselves up again if they run.
+    case markDown(osds: [Int64])
+    /// Marks it down, and keeps it from starting.
+    case holdDown(osd: Int64)
+    case purge(osd: Int64)
+    case createPool
+    case setPool(String, Int)
+    case requireRelease(String)
+    /// Lets the monitors drop the OSD maps before this one. They always keep the last 500.
+    case trimMaps(epoch: Int64)
+    case blocklist(client: String)
+    case unblocklist(client: String)
+
+    // Images.
+    /// Marks it as never used.
+    case createImage(String, bytes: Int64)
+    case renameImage(String, to: String)
+    case growImage(String, bytes: Int64)
+    case removeImage(String)
+    case removeExportSnapshot(of: String)
+
+    // This node's clients.
+    /// Unmounts and unmaps what an interrupted export or import has left of this image.
+    case releaseImage(String)
+    case forgetClient(String)
+}
+
+package enum CephDaemon: String, Sendable, CaseIterable {
+    case osd
+    case monitor = "mon"
+}
+
+package enum StorageResponse: Sendable {
+    case done
+    case node(LocalStorage)
+    case clients(LocalClients)
+    case ceph(CephState)
+    case images(PoolContents)
+}
+
+package typealias StorageResult = Result<StorageResponse, StorageError>
+
+/// Says what went wrong, and what to do.
+package struct StorageError: Error, Equatable, CustomStringConvertible {
+    package let description: String
+    /// The object had changed since it was read. The next attempt will be based on the new one.
+    package let isConflict: Bool
+
+    package init(_ description: String, isConflict: Bool = false) {
+        (self.description, self.isConflict) = (description, isConflict)
+    }
+}

@@ -1,0 +1,120 @@
+package import Base
+package import Objects
+
+package enum StorageInput: Sendable {
+    /// Arrives at least once a second, and before each result. Timers go by it.
+    case view(StorageView)
+    case finished(Ticket, StorageResult)
+}
+
+package enum StorageEffect: Sendable {
+    /// Respond with `.finished`.
+    case perform(Ticket, StorageAction)
+    /// For the command that waits, and for the log.
+    case progress(StorageProgress)
+    case log(String, isError: Bool = false)
+}
+
+/// What a node's daemon knows of the cluster.
+package struct StorageView: Sendable {
+    /// Before, the node's objects may be those of an earlier run.
+    package var isCurrent: Bool = false
+    package var hasLeader: Bool = false
+    /// Nil while storage is off.
+    package var cluster: StorageCluster?
+    package var report: StorageReport?
+    /// A node whose daemon restarts is neither alive nor lost.
+    package var alive: Set<String> = []
+    package var lost: Set<String> = []
+    package var objects: StorageObjects = StorageObjects()
+
+    package init() {}
+
+    package func isCoordinator(_ node: String) -> Bool {
+        isCurrent && hasLeader && cluster?.coordinator(among: alive) == node
+    }
+}
+
+package struct StorageObjects: Sendable {
+    /// Changes with the objects.
+    package var version: UInt64 = 0
+    /// PVCs and PersistentVolumes are needed only on the coordinator.
+    package var claims: [VolumeClaim] = []
+    package var volumes: [PersistentVolume] = []
+    package var classes: [StorageClass] = []
+    package var attachments: [VolumeAttachment] = []
+
+    package init() {}
+}
+
+/// Replicated storage on one node: its monitor and OSD, its clients and, while it is the
+/// coordinator, the cluster's volumes.
+///
+/// It remembers nothing that matters. What is wanted stands in the API and in the node's goal, and
+/// each round begins with a look at what is there. So it may be cut off between any two effects.
+package struct StorageCore: Sendable {
+    private let node: String
+    private var view: StorageView = StorageView()
+    private var runner: TaskRunner = TaskRunner()
+    private var member: MemberLoop
+    private var clients: ClientPlanner
+    private var coordinator: Coordinator
+    private var relay: VerdictRelay = VerdictRelay()
+
+    package init(node: String, address: String) {
+        self.node = node
+        member = MemberLoop(node: node, address: address)
+        clients = ClientPlanner(node: node)
+        coordinator = Coordinator(node: node)
+    }
+
+    package mutating func step(
+        _ input: StorageInput, at now: Instant, into out: inout Outbox<StorageEffect>
+    ) {
+        switch input {
+        case .view(let newest):
+            if newest.cluster?.version != view.cluster?.version { member.hurry() }
+            coordinator.onChange(from: view, to: newest, at: now)
+            view = newest
+            relayVerdicts(&out)
+        case .finished(let ticket, let result):
+            if let (task, result) = runner.onFinished(ticket, result, at: now, &out) {
+                onEnded(task, result, at: now, &out)
+            }
+        }
+        if !runner.isBusy(.member), let task = member.begin(view, at: now) {
+            runner.start(task, &out)
+        }
+        if view.cluster != nil, !runner.isBusy(.clients), let task = clients.begin(at: now) {
+            runner.start(task, &out)
+        }
+        coordinator.advance(view, &runner, at: now, &out)
+        coordinator.noteStarted(runner.startBacklog(&out))
+    }
+
+    private mutating func relayVerdicts(_ out: inout Outbox<StorageEffect>) {
+        guard let cluster = view.cluster else { return }
+        let osds: [Int64] = relay.osds(of: cluster, alive: view.alive, lost: view.lost, on: node)
+        guard !osds.isEmpty else { return }
+        out.append(.log("marking the OSDs of lost nodes down: \(osds)"))
+        runner.start(StorageTask(.verdict, [.markDown(osds: osds)]), &out)
+    }
+
+    private mutating func onEnded(
+        _ task: StorageTask, _ result: StorageResult, at now: Instant,
+        _ out: inout Outbox<StorageEffect>
+    ) {
+        guard task.lane != .member else {
+            if let next = member.onEnded(result, view, at: now, &out) { runner.start(next, &out) }
+            return
+        }
+        switch result {
+        case .success(.clients(let found)):
+            runner.plan(clients.tasks(found, view, at: now), for: .clients, at: now)
+        case .failure(let error) where !error.isConflict:
+            out.append(.log(error.description, isError: true))
+        default: break
+        }
+        coordinator.onEnded(task, result, view, &runner, at: now, &out)
+    }
+}

@@ -1,0 +1,228 @@
+import Base
+import Objects
+
+/// Finds the next step toward what the Secret and the node's goal ask for.
+///
+/// Invariants:
+/// 1. An OSD with data is erased only for the goal ``StorageGoal/leave(isForced:)``, and only when
+///    Ceph has dropped it or, as the last one, it has been found to hold no volume.
+/// 2. A monitor's store is discarded only while the others have a quorum without it.
+/// 3. Without a quorum, only monitors that `podmesh storage recover` has given up leave the map. A
+///    restored snapshot may have forgotten members, so the Secret's silence proves nothing.
+struct MemberPlanner: Sendable {
+    static let noQuorum: String =
+        "Ceph's monitors have no quorum; start the storage nodes. If most are lost for good, run "
+        + "\"podmesh storage recover\" on one that is left, or if all their disks are lost, "
+        + "\"podmesh storage recover --start-over\""
+    static let dropped: String =
+        "this node's earlier storage was lost or removed; run \"podmesh storage disable\" first"
+    static let foreign: String =
+        "the directory ceph in this node's data directory holds the replicated volumes of another "
+        + "cluster; move it away, and reboot"
+
+    static let forgotten: String =
+        "the cluster does not know this node's storage; run \"podmesh storage enable\" to use it "
+        + "again, or move the directory ceph out of the data directory and reboot"
+
+    let node: String
+    let address: String
+    var view: StorageView = StorageView()
+    var local: LocalStorage = LocalStorage()
+    /// Nil before this round has looked. The state is nil without a quorum.
+    var ceph: (depth: StorageAction.Depth, state: CephState?)?
+    var mayStart: Bool = true
+    var isMonitorLate: Bool = false
+
+    init(node: String, address: String) { (self.node, self.address) = (node, address) }
+
+    /// The Secret, unless the node has not caught up with the cluster yet.
+    var stored: StorageCluster? { view.isCurrent ? view.cluster : nil }
+
+    /// What the cluster says of this node's OSD, by the node's own copy of the Secret.
+    var record: StorageMember? {
+        local.member.flatMap { own in
+            local.cluster?[own.name].flatMap { $0.uuid == own.uuid ? $0 : nil }
+        }
+    }
+
+    /// Nil if there is nothing to do.
+    func next() -> MemberStep? {
+        do {
+            try configure()
+            try retire()
+            try supervise()
+            try publish()
+            try repairMonitor()
+            try enable()
+            try removeOthers()
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    /// Nil without a quorum.
+    func look(_ depth: StorageAction.Depth = .maps) throws(MemberStep) -> CephState? {
+        guard let ceph, ceph.depth >= depth else { throw .look(depth) }
+        return ceph.state
+    }
+
+    func requireQuorum(_ depth: StorageAction.Depth = .maps) throws(MemberStep) -> CephState {
+        guard let state = try look(depth) else { throw .wait(Self.noQuorum) }
+        return state
+    }
+
+    var erasure: [StorageAction] { [.stop(.osd), .stop(.monitor), .discardMonitor, .eraseOSD] }
+
+    private func configure() throws(MemberStep) {
+        if let stored, local.member != nil, local.cluster?.fsid ?? stored.fsid != stored.fsid {
+            guard local.hasOSD else { throw .run("Erasing an unfinished OSD.", erasure) }
+            try supervise()
+            throw .fail(Self.foreign)
+        }
+        if let cluster = stored ?? local.cluster,
+            !local.isConfigured || cluster != local.cluster
+        {
+            throw .run("Writing Ceph's configuration.", [.saveCluster(cluster)])
+        }
+        if view.isCurrent, view.cluster == nil, local.cluster != nil, local.member == nil,
+            local.goal == nil, !local.hasMonitor, !local.hasRemains
+        {
+            throw .run("Removing Ceph's configuration.", [.removeFiles])
+        }
+        if var member = local.member, member.address != address {
+            member.address = address
+            throw .run(
+                "Moving Ceph to \(address).", [.stop(.osd), .stop(.monitor), .saveMember(member)])
+        }
+    }
+
+    /// Ends what is no longer part of the cluster.
+    private func retire() throws(MemberStep) {
+        let goal: StorageGoal? = local.goal
+        guard let member = local.member else {
+            guard goal?.isStore == false else { return }
+            throw .run("The node's storage is erased.", [.setGoal(nil, replacing: goal)])
+        }
+        let erase: MemberStep = .run("Erasing the node's storage.", erasure)
+        if isOff, !local.running.isEmpty {
+            throw .run("Stopping Ceph: this node was removed.", [.stop(.osd), .stop(.monitor)])
+        }
+        guard view.isCurrent, goal != .idle else { return }
+        if goal?.isLeave == true {
+            // The last member has nobody to ask.
+            if record?.removal == .approved, local.cluster?.members.count == 1 { throw erase }
+            if !member.hasOSD, stored?.members.isEmpty != false {
+                let founded: [ObjectWrite]? = stored?.founder == node ? stored?.deletions : nil
+                throw .run(
+                    "Erasing the node's storage.",
+                    erasure + (founded ?? []).map(StorageAction.write))
+            }
+        }
+        // A removal has ended, or a restored snapshot has forgotten the node.
+        guard stored != nil, record == nil, goal?.isStore != true else { return }
+        guard let state = try look() else {
+            if goal?.isLeave == true, !member.hasOSD { throw erase }
+            return
+        }
+        guard let osd = state.osd(of: member) else {
+            if goal?.isLeave == true { throw erase }
+            throw .run("This node was removed.", [.setGoal(.idle, replacing: goal)])
+        }
+        if goal?.isLeave == true, !member.hasOSD {
+            throw .run("Removing an unfinished OSD.", [.purge(osd: osd.number)])
+        }
+    }
+
+    /// Its monitor could form a second quorum with others that were given up.
+    private var isOff: Bool { local.goal == .idle || record?.removal == .lost }
+
+    private func supervise() throws(MemberStep) {
+        guard mayStart, !isOff, let member = local.member else { return }
+        let canBind: Bool = local.monitors?[member.name] ?? address == address
+        let daemons: [CephDaemon] =
+            (member.hasOSD ? [.osd] : []) + (local.hasMonitor && canBind ? [.monitor] : [])
+        let missing: [CephDaemon] = daemons.filter { !local.running.contains($0) }
+        if !missing.isEmpty { throw .start(missing) }
+    }
+
+    /// Keeps the node's record in the Secret true.
+    private func publish() throws(MemberStep) {
+        guard var member = local.member, member.hasOSD, local.goal != .idle else { return }
+        if local.readErrors > member.readErrors {
+            member.readErrors = local.readErrors
+            throw .run("Recording disk errors.", [.saveMember(member)])
+        }
+        guard let stored, view.hasLeader else { return }
+        guard let record else {
+            // `enable` publishes a new node once it serves.
+            guard local.goal?.isStore != true, try requireQuorum().osd(of: member) != nil else {
+                return
+            }
+            throw .run("Restoring the node's record.", [.write(stored.write([member]))])
+        }
+        var actions: [StorageAction] = []
+        (member.removal, member.remover) = (record.removal, record.remover)
+        switch (local.goal, record.removal) {
+        case (.store, .requested), (.store, .forced): member = member.marked(nil, by: node)
+        case (.store, .lost):
+            guard try requireQuorum().osd(of: member) != nil else { throw .fail(Self.dropped) }
+            (member, actions) = (member.marked(nil, by: node), [.discardMonitor])
+        case (.leave(let isForced), nil), (.leave(let isForced), .requested):
+            // Two that left at once would each count on the other's copies.
+            if stored.leaving(besides: member.name) == nil {
+                member = member.marked(isForced ? .forced : .requested, by: node)
+            }
+        default: break
+        }
+        guard member != record else { return }
+        if member.readErrors > record.readErrors, let message = member.diskProblem {
+            let subject: ObjectKey = ObjectKey(.nodes, name: node)
+            actions.append(
+                .warn(
+                    StorageWarning(
+                        subject: subject, uid: node, reason: "StorageDiskErrors", message: message))
+            )
+        }
+        throw .run("Updating the node's record.", actions + [.write(stored.write([member]))])
+    }
+
+    /// Brings a monitor back whose map keeps it out of the quorum.
+    private func repairMonitor() throws(MemberStep) {
+        guard let name = local.member?.name, !isOff, !local.isInQuorum, record?.isGivenUp != true
+        else { return }
+        guard local.hasMonitor else {
+            // Only for a member with a record: nobody could give up a monitor without one.
+            guard record != nil else { return }
+            _ = try requireQuorum()
+            throw .run("Creating the monitor.", [.createMonitor(isFirst: false)])
+        }
+        guard let own = local.monitors else { return }
+        var wanted: [String: String] = own
+        for member in local.cluster?.members ?? [] where own[member.name] != nil {
+            if member.removal == .lost {
+                wanted[member.name] = nil
+            } else if stored != nil, view.hasLeader {
+                wanted[member.name] = member.address
+            }
+        }
+        if own[name] != nil { wanted[name] = address }
+        guard wanted != own || isMonitorLate else { return }
+        guard let state = try look() else {
+            guard wanted != own, !wanted.isEmpty else { throw .wait(Self.noQuorum) }
+            throw .run("Correcting the monitor's map.", [.stop(.monitor), .injectMonitors(wanted)])
+        }
+        guard !state.quorum.contains(name) else { return }
+        // One that has not joined yet is not in its own map, and needs only to find the others.
+        let isUsable: Bool =
+            own[name] == nil
+            ? state.monitors[name] ?? address == address
+                && state.quorum.contains { own[$0] == state.monitors[$0] }
+            : own[name] == address && (own == state.monitors || !isMonitorLate)
+        guard !isUsable else {
+            throw .wait("waiting for the monitor to join; see /var/log/podmesh-ceph-mon.log")
+        }
+        throw .run(
+            "Replacing the monitor.", [.removeMonitor(name), .stop(.monitor), .discardMonitor])
+    }
+}

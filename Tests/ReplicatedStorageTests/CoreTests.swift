@@ -1,0 +1,109 @@
+import Base
+import JSON
+import Objects
+import ReplicatedStorage
+import Testing
+
+/// What a node must not do on a false verdict. `StorageScenarioTests` covers what it must do.
+@Suite struct CoreTests {
+    private var view = StorageView()
+    private var local = LocalStorage()
+    private var clients = LocalClients()
+    private var pool = PoolContents.of([:])
+    private var ceph: CephState? = state("uuu")
+
+    init() {
+        (view.isCurrent, view.hasLeader, view.alive) = (true, true, ["n0", "n1", "n2"])
+        view.cluster = .of(3)
+        (local.member, local.isConfigured) = (view.cluster?["n1"], true)
+        (local.hasMonitor, local.isInQuorum, local.running) = (true, true, [.osd, .monitor])
+        local.monitors = ["n0": "10.0.0.0", "n1": "10.0.0.1", "n2": "10.0.0.2"]
+    }
+
+    /// What n1 does, if nothing that it does has any effect.
+    private func actions(within seconds: Int64 = 30) -> [StorageAction] {
+        var (core, local) = (StorageCore(node: "n1", address: "10.0.0.1"), local)
+        local.cluster = view.cluster ?? .of(3)
+        var done: [StorageAction] = []
+        var inputs: [StorageInput] = []
+        for second in 0...seconds {
+            var out = Outbox<StorageEffect>()
+            for input in [.view(view)] + exchange(&inputs, with: []) {
+                core.step(input, at: .zero + .seconds(second), into: &out)
+            }
+            for case .perform(let ticket, let action) in out.take() {
+                var result = StorageResult.success(.done)
+                switch action {
+                case .inspectNode: result = .success(.node(local))
+                case .inspectClients: result = .success(.clients(clients))
+                case .listImages: result = .success(.images(pool))
+                case .inspectCeph:
+                    result = ceph.map { .success(.ceph($0)) } ?? .failure(StorageError("timeout"))
+                default: if !done.contains(action) { done.append(action) }
+                }
+                inputs.append(.finished(ticket, result))
+            }
+        }
+        return done
+    }
+
+    @Test mutating func `a restored snapshot that has forgotten a node costs no disk and no vote`()
+    {
+        view.cluster?["n2"] = nil
+        (local.isInQuorum, ceph) = (false, nil)
+        #expect(actions() == [])
+        view.cluster = nil
+        local.goal = .leave(isForced: true)
+        #expect(actions() == [])
+    }
+
+    @Test mutating func `a node that was given up stops, and keeps its copy`() {
+        view.cluster?["n1"]?.removal = .lost
+        #expect(actions() == [.stop(.osd), .stop(.monitor)])
+        (local.running, ceph) = ([], state("u"))
+        #expect(actions() == [])
+        view.cluster?["n1"] = nil
+        #expect(actions() == [.setGoal(.idle, replacing: nil)])
+    }
+
+    @Test mutating func `no OSD is dropped until the others have shown all data`() {
+        view.cluster?["n2"]?.removal = .lost
+        view.cluster?["n2"]?.remover = "n1"
+        ceph = state("uud", isSettled: false)
+        #expect(actions() == [])
+        ceph?.addGroups(["pgs": [["pg": "1.0"]]], of: 1)
+        #expect(actions() == [.holdDown(osd: 2), .purge(osd: 2)])
+    }
+
+    @Test mutating func `a blocklist entry is lifted late, and not while an attachment names it`() {
+        clients.gone = ["a", "b"]
+        view.objects.attachments = [
+            VolumeAttachment(["metadata": ["annotations": ["podmesh.io/ceph-clients": "b"]]])
+        ]
+        #expect(actions(within: 290) == [])
+        #expect(actions(within: 310) == [.unblocklist(client: "a"), .forgetClient("a")])
+    }
+
+    @Test mutating func `only what nobody uses, and what holds no data, is swept`() {
+        view.alive = ["n1"]
+        pool = .of(["pvc-used": 1, "pvc-empty": 1, "a@export": 1, "a.export": 1, "b@export": 1])
+        (pool.unused, pool.watched) = (["pvc-empty"], ["a.export"])
+        func swept(within seconds: Int64) -> [StorageAction] {
+            actions(within: seconds).filter { if case .write = $0 { false } else { true } }
+        }
+        #expect(swept(within: 50) == [])
+        #expect(
+            swept(within: 90) == [
+                .removeImage("b.export"), .renameImage("pvc-empty", to: "pvc-empty.unclaimed.new"),
+                .removeExportSnapshot(of: "b"), .removeImage("pvc-empty.unclaimed.new"),
+            ])
+    }
+
+    @Test mutating func `the death of an import's client leaves its attachment`() {
+        clients.dead = ["disk": "uid"]
+        view.objects.attachments = [
+            VolumeAttachment(["metadata": ["name": "import-pv", "uid": "uid"]])
+        ]
+        #expect(actions() == [])
+    }
+}

@@ -1,0 +1,15 @@
+import Simulator
+import Testing
+
+@Suite struct StorageScenarioTests {
+    @Test func `replicated storage converges after every event, wherever the power is cut`() {
+        var seen: Set<StorageSimulation.Event> = []
+        for seed: UInt64 in 1...20 {
+            var simulation = StorageSimulation(seed: seed)
+            let failure = simulation.run()
+            #expect(failure == nil, "podmesh simulate --storage --seed \(seed) --trace")
+            seen.formUnion(simulation.events)
+        }
+        #expect(seen == Set(StorageSimulation.Event.allCases))
+    }
+}
