@@ -75,6 +75,18 @@ import Testing
         #expect(actions() == [.holdDown(osd: 2), .purge(osd: 2)])
     }
 
+    @Test mutating func `a retiring node stays until its OSD has given up every copy`() {
+        view.cluster = .of(4)
+        view.cluster?["n3"]?.removal = .requested
+        view.cluster?["n3"]?.remover = "n1"
+        // The other OSDs have not noticed yet, and still call their placement groups clean.
+        ceph = state("uuuo")
+        ceph?.addGroups(["pgs": [["pg": "1.0"]]], of: 3)
+        #expect(actions() == [])
+        ceph?.addGroups(["pgs": []], of: 3)
+        #expect(actions().count == 1)
+    }
+
     @Test mutating func `a blocklist entry is lifted late, and not while an attachment names it`() {
         clients.gone = ["a", "b"]
         view.objects.attachments = [

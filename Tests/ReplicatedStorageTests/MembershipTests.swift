@@ -2,12 +2,12 @@ import JSON
 import ReplicatedStorage
 import Testing
 
-/// - Parameter osds: `u` for each that is up, `d` for each that is down.
+/// - Parameter osds: `u` for each that is up, `d` for each that is down, `o` for up and out.
 func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2) -> CephState {
     let list = osds.enumerated().map { number, letter -> JSON in
         [
             "osd": .integer(Int64(number)), "uuid": .string("u\(number)"),
-            "up": letter == "u" ? 1 : 0, "in": 1, "up_from": 5,
+            "up": letter == "d" ? 0 : 1, "in": letter == "o" ? 0 : 1, "up_from": 5,
         ]
     }
     let pool: JSON = ["size": size, "min_size": minSize, "pg_num": 1]
