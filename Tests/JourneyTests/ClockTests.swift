@@ -3,13 +3,26 @@ import Testing
 
 extension Cluster {
     /// Sets a daemon's wall clock off by so many days. The first call needs a restart.
-    fileprivate func setClock(of node: String, days: Int) throws {
+    fileprivate func setClock(of node: String, days: Int) async throws {
+        // libfaketime shifts timerfd deadlines also on the monotonic clock. The kernel rejects
+        // them, and a Task.sleep then ends only if something else happens to wake Dispatch.
+        let shim = path("/etc/podmesh/timerfd.so", on: node)
+        try await onHost(
+            """
+            [ -e \(shim) ] || gcc -shared -fPIC -x c -o \(shim) - <<END
+            #include <sys/syscall.h>
+            #include <unistd.h>
+            int timerfd_settime(int file, int flags, void *new, void *old) {
+                return syscall(SYS_timerfd_settime, file, flags, new, old);
+            }
+            END
+            """)
         let files = [
             "clock": "\(days < 0 ? "" : "+")\(days)d\n",
             "environment": """
-            export LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' NO_FAKE_STAT=1
+            export LD_PRELOAD='/etc/podmesh/timerfd.so /usr/$LIB/faketime/libfaketimeMT.so.1'
             export FAKETIME_TIMESTAMP_FILE=/etc/podmesh/clock FAKETIME_CACHE_DURATION=1
-            export FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0
+            export FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 NO_FAKE_STAT=1
             """,
         ]
         for (name, text) in files {
@@ -46,7 +59,7 @@ extension JourneyTests {
 
         private func reboot(_ node: String, days: Int) async throws {
             try await cluster.perform("kill", node)
-            try cluster.setClock(of: node, days: days)
+            try await cluster.setClock(of: node, days: days)
             try await cluster.perform("start", node)
         }
 
@@ -65,7 +78,7 @@ extension JourneyTests {
             try await reboot("machine-2", days: -3_000)
             try await cluster.startPod("past", on: "machine-2")
             try await cluster.waitForDoctor(on: "machine-2", saying: "but the clock says")
-            try cluster.setClock(of: "machine-2", days: 0)
+            try await cluster.setClock(of: "machine-2", days: 0)
             try await cluster.waitUntil(
                 """
                 jwt=$(kubectl exec past -- cat /var/run/secrets/kubernetes.io/serviceaccount/token)
@@ -88,13 +101,13 @@ extension JourneyTests {
             try await cluster.onHost(
                 "mv $KUBECONFIG \(kubeconfig); ln -s \(kubeconfig) $KUBECONFIG")
             for node in cluster.names { try await cluster.perform("kill", node) }
-            for node in majority { try cluster.setClock(of: node, days: 370) }
+            for node in majority { try await cluster.setClock(of: node, days: 370) }
             try await cluster.perform("start", "machine-1")
             try await cluster.waitForDoctor(on: "machine-1", saying: "but the clock says")
             try await cluster.perform("start", "machine-2")
             try await cluster.startPod("second-year", on: "machine-2")
 
-            for node in cluster.names { try cluster.setClock(of: node, days: 740) }
+            for node in cluster.names { try await cluster.setClock(of: node, days: 740) }
             try await eventually("both renew again") {
                 try majority.map(cluster.renewals) == [2, 2]
             }
@@ -124,7 +137,7 @@ extension JourneyTests {
                 for node in cluster.names where try cluster.machine(node).pid != nil {
                     try await cluster.perform("kill", node)
                 }
-                try cluster.setClock(of: "machine-2", days: days)
+                try await cluster.setClock(of: "machine-2", days: days)
                 try await cluster.onHost("start machine-2 machine-3")
                 try await eventually("its datagrams are dropped") {
                     try await cluster.status(of: "machine-2").mesh.datagramsDropped > 3
