@@ -79,7 +79,8 @@ extension MemberPlanner {
             guard state.holdsEverything(without: osds) else {
                 throw .wait(
                     "the other OSDs do not hold all data; start them, or run \"podmesh storage "
-                        + "enable\" on a node that was given up")
+                        + "enable\" on a node that was given up. If no copy is left, run \"podmesh "
+                        + "storage recover --start-over\"")
             }
             throw .run(
                 text,

@@ -165,9 +165,10 @@ struct MemberPlanner: Sendable {
         (member.removal, member.remover) = (record.removal, record.remover)
         switch (local.goal, record.removal) {
         case (.store, .requested), (.store, .forced): member = member.marked(nil, by: node)
-        case (.store, .lost):
+        case (.store, .lost), (.store, .approved):
             guard try requireQuorum().osd(of: member) != nil else { throw .fail(Self.dropped) }
-            (member, actions) = (member.marked(nil, by: node), [.discardMonitor])
+            if record.removal == .lost { actions = [.discardMonitor] }
+            member = member.marked(nil, by: node)
         case (.leave(let isForced), nil), (.leave(let isForced), .requested):
             // Two that left at once would each count on the other's copies.
             if stored.leaving(besides: member.name) == nil {

@@ -8,7 +8,7 @@ package struct StorageMember: Sendable, Equatable {
         case requested
         /// Requested with `--force`, or while its OSD was down: fewer than three copies will do.
         case forced
-        /// Its copies are not needed, or lost. This cannot be taken back.
+        /// Its copies are not needed, or lost. Only `enable` on the node takes this back.
         case approved
         /// Given up while there was no quorum: the other monitors drop it from their own maps.
         case lost
@@ -62,7 +62,7 @@ package struct StorageMember: Sendable, Equatable {
 
     /// Its record is written before its OSD is created, with a size of zero.
     package var hasOSD: Bool { bytes > 0 }
-    /// Its monitor and OSD are to be dropped, whatever else happens.
+    /// Its monitor and OSD are to be dropped.
     package var isGivenUp: Bool { removal == .approved || removal == .lost }
 
     func marked(_ stage: Stage?, by node: String) -> StorageMember {

@@ -35,8 +35,10 @@ package struct StorageRequest: Sendable {
     {
         try requireOwnCluster()
         let record: StorageMember? = (cluster ?? (local.hasOSD ? local.cluster : nil))?[node]
-        let isReplaced: Bool =
-            record.map { $0.uuid != local.member?.uuid || $0.removal == .approved } ?? false
+        // The last member erases itself, whereas others' OSDs are of use until Ceph drops them.
+        let isFinal: Bool =
+            record?.removal == .approved && (state == nil || cluster?.members.count ?? 1 == 1)
+        let isReplaced: Bool = isFinal || record.map { $0.uuid != local.member?.uuid } ?? false
         if isReplaced, cluster != nil, state == nil { throw StorageError(MemberPlanner.noQuorum) }
         guard !isReplaced else { throw StorageError(MemberPlanner.dropped) }
         if let member = local.member, member.hasOSD {

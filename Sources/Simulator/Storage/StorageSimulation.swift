@@ -10,7 +10,7 @@ package struct StorageSimulation {
     package enum Event: String, Sendable, CaseIterable {
         case addNode, growNode, retireNode, replaceDeadNode, loseTwoNodes, loseTwoDisks,
             loseAllDisks
-        case moveOneNode, moveAllNodes, failReads, breakImage, upgradeCeph, turnOff
+        case moveOneNode, moveAllNodes, failReads, breakImage, upgradeCeph, turnOff, cancelRemoval
     }
 
     private static let diskBytes: Int64 = 11 << 30
@@ -83,6 +83,7 @@ package struct StorageSimulation {
         case .breakImage: return breakImage()
         case .upgradeCeph: world.ceph.release.monitors += "+"
         case .turnOff: turnOff()
+        case .cancelRemoval: cancelRemoval(of: one, isForced: chosen.count == 3)
         }
         return true
     }
@@ -128,6 +129,29 @@ package struct StorageSimulation {
         }
         if world.nodes[index].member != nil { world.fail(.liveness, "the node was not erased") }
         if members.count == 2 { enable(index) }
+    }
+
+    /// With `enable`, at the first or the last moment: until its OSD is dropped, it may be needed.
+    private mutating func cancelRemoval(of index: Int, isForced: Bool) {
+        let (name, isLate): (String, Bool) = (world.nodes[index].name, world.random.chance(0.5))
+        disable(index, isForced: isForced)
+        wait("the removal is recorded") { $0.api.view.cluster?[name]?.removal != nil }
+        if isLate {
+            wait("the removal is approved") { $0.api.view.cluster?[name]?.isGivenUp != false }
+        }
+        func isDropped(_ world: StorageWorld) -> Bool {
+            world.ceph.osds[world.nodes[index].member?.osd ?? -1] == nil
+        }
+        if !isDropped(world) {
+            enable(index)
+            wait("it is back, or was too late") { $0.nodes[index].goal == nil || isDropped($0) }
+            guard isDropped(world) else { return }
+            // As the error of `enable` says.
+            wait("it reaches Ceph") { $0.reachesCeph(index) }
+            disable(index, isForced: true)
+        }
+        endure(isCheckingHealth: false)
+        enable(index)
     }
 
     /// New machines take the places of lost ones.
