@@ -52,10 +52,12 @@ extension JourneyTests {
                 print("soak: KiB of memory and of the monitor's store: \(samples.last ?? [])")
             }
             try await trial.database.verifyAndDelete()
-            let early = samples.prefix((samples.count + 1) / 2)
+            // The store doubles for a moment before each of RocksDB's compactions.
             for column in 0..<2 {
-                let limit = (early.map { $0[column] }.max() ?? 0) * 3 / 2
-                #expect(samples.allSatisfy { $0[column] <= limit }, "it levels off")
+                let half = (samples.count + 1) / 2
+                let halves = [samples.prefix(half), samples.suffix(half)]
+                let medians = halves.map { $0.map { $0[column] }.sorted()[$0.count / 2] }
+                #expect(medians[1] <= medians[0] * 5 / 4, "it levels off")
             }
             try await eventually(within: .seconds(600), "old maps and entries are dropped") {
                 try await Task.sleep(for: .seconds(10))
