@@ -100,6 +100,7 @@ var targets: [Target] = [
     library("AddOns", uses: ["APIResources", "Control"]),
     library("Kubelet", uses: ["Objects"]),
     library("ReplicatedStorage", uses: ["Objects"], with: [unoptimized]),
+    library("BackupPlan", uses: ["ReplicatedStorage"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
     library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
     library(
@@ -132,12 +133,8 @@ var targets: [Target] = [
     library(
         "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork", "ReplicatedStorage"],
         with: [unoptimized]),
-    library(
-        "DaemonProcess",
-        uses: [
-            "AddOns", "CMalloc", "Ceph", "ClusterSetup", "ContainerRuntime", "HostNetwork",
-            "PeerTransport", "YAML",
-        ]),
+    library("Backups", uses: ["BackupPlan", "Ceph"], with: [unoptimized]),
+    library("DaemonProcess", uses: ["AddOns", "Backups", "CMalloc", "PeerTransport", "YAML"]),
     library("ClusterAdmin", uses: ["DaemonProcess"]),
     library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
     library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),
@@ -171,6 +168,7 @@ var targets: [Target] = [
     tests("Control", uses: ["Control"]),
     tests("Kubelet", uses: ["Kubelet"]),
     tests("ReplicatedStorage", uses: ["ReplicatedStorage"]),
+    tests("BackupPlan", uses: ["BackupPlan"]),
     tests("Services", uses: ["Services"]),
     tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("Simulator", uses: ["Simulator"]),
@@ -186,8 +184,8 @@ var targets: [Target] = [
     tests("HTTP", uses: ["DaemonProcess", "NIOEmbedded", "TestSupport"]),
     tests("HostNetwork", uses: ["HostNetwork"]),
     tests("ClusterSetup", uses: ["ClusterSetup", "TestSupport"]),
+    tests("Backups", uses: ["Backups", "TestSupport"]),
     tests("DaemonProcess", uses: ["DaemonProcess", "TestSupport"]),
-    tests("ClusterAdmin", uses: ["ClusterAdmin", "TestSupport"]),
     tests("NodeSetup", uses: ["NodeSetup"]),
     tests("Dashboard", uses: ["Dashboard"]),
     tests("Bench", uses: ["Bench"]),
@@ -212,8 +210,8 @@ func names(in variable: String) -> Set<String> {
     Set(Context.environment[variable]?.split(separator: " ").map(String.init) ?? [])
 }
 
-// The scripts' `--quick`: these targets, and those that use them, are not optimized. Compiling file by
-// file would be quicker, but misses a new layout of a type that a file uses without naming it.
+// The scripts' `--quick`: these targets, and those that use them, are not optimized. Compiling file
+// by file would be quicker, but misses a new layout of a type that a file uses without naming it.
 let edited: Set<String> = names(in: "PODMESH_UNOPTIMIZED")
 for target in targets
 where !edited.isDisjoint(with: reachable[target.name, default: []].union([target.name])) {

@@ -1,6 +1,5 @@
+import Backups
 import Base
-import ClusterAdmin
-import ClusterSetup
 import Disk
 import Foundation
 import Glibc

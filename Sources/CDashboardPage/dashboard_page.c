@@ -51,6 +51,9 @@ static const unsigned char names_js[] = {
 static const unsigned char forecast_js[] = {
 #embed "Page/forecast.js"
 };
+static const unsigned char backups_js[] = {
+#embed "Page/backups.js"
+};
 
 static const struct {
     const char *name;
@@ -72,6 +75,7 @@ static const struct {
     {"details.js", details_js, sizeof details_js},
     {"names.js", names_js, sizeof names_js},
     {"forecast.js", forecast_js, sizeof forecast_js},
+    {"backups.js", backups_js, sizeof backups_js},
 };
 
 const unsigned char *dashboard_page_file(const char *name, size_t *count) {

@@ -19,7 +19,8 @@ struct AttachedVolume: Sendable {
             .flatMap { $0.uid == attachmentUID ? $0 : nil }
     }
 
-    func open(mountOptions: [String] = []) async throws {
+    /// - Parameter isFormatting: also if it has been used.
+    func open(mountOptions: [String] = [], isFormatting: Bool = false) async throws {
         if isOpen, device.path != nil, try directory.map(Mounts.has) ?? true { return }
         try await close()
         let before: [String] = try await client.watchers(of: device.image)
@@ -38,15 +39,12 @@ struct AttachedVolume: Sendable {
         }
         // What the kernel read before the other clients were blocklisted may be out of date.
         try await execute(["blockdev", "--flushbufs", path])
-        if try await client.isNew(device.image) {
-            if directory != nil {
-                let options: [String] = [
-                    "-q", "-F", "-m0", "-b4096", "-Enodiscard,lazy_journal_init",
-                ]
-                try await execute(["mkfs.ext4"] + options + [path], limit: .minutes(30))
-            }
-            try await client.markUsed(device.image)
+        let isNew: Bool = try await client.isNew(device.image)
+        if isNew || isFormatting, directory != nil {
+            let options: [String] = ["-q", "-F", "-m0", "-b4096", "-Enodiscard,lazy_journal_init"]
+            try await execute(["mkfs.ext4"] + options + [path], limit: .minutes(30))
         }
+        if isNew { try await client.markUsed(device.image) }
         if let directory {
             // Exit codes below 4 mean that the file system is sound now.
             let check: String = #"e2fsck -p "$0" >&2 || [ $? -lt 4 ]"#

@@ -2,18 +2,18 @@ import APIResources
 import Base
 package import Daemon
 import Gossip
-import JSON
-import Objects
+package import JSON
+package import Objects
 import Raft
 package import ReplicatedStorage
-import Store
+package import Store
 
 /// What the ``StorageAgent`` sees of its daemon.
 package struct DaemonView: Sendable {
-    let snapshot: Snapshot
+    package let snapshot: Snapshot
     /// Before, the Store may be an old one.
-    let isCurrent: Bool
-    let hasLeader: Bool
+    package let isCurrent: Bool
+    package let hasLeader: Bool
     let gossip: [String: GossipMember.Status]
 
     /// - Parameter members: the nodes whose liveness matters.
@@ -39,28 +39,13 @@ package struct DaemonView: Sendable {
         return self[StorageReport.key].flatMap { StorageReport(configMap: $0.json) }
     }
 
-    subscript(key: ObjectKey) -> Document? {
-        snapshot[
-            Key(group: "", resource: key.resource.plural, namespace: key.namespace, name: key.name)]
-    }
+    package subscript(key: ObjectKey) -> Document? { snapshot[key] }
 
     package var cluster: StorageCluster? {
-        self[StorageCluster.key]
-            .flatMap { StoredObject.read($0.bytes, resourceVersion: $0.modRevision.number) }
-            .flatMap { StorageCluster(secret: $0) }
+        self[StorageCluster.key]?.object.flatMap { StorageCluster(secret: $0) }
     }
 
-    func documents(_ resource: Resource) -> [Document] {
-        snapshot.list(.resource(group: resource.group, resource: resource.plural)).map(\.document)
-    }
-
-    func all<Object: KubernetesObject>() -> [Object] {
-        documents(Object.resource)
-            .compactMap { StoredObject.read($0.bytes, resourceVersion: $0.modRevision.number) }
-            .map { Object($0) }
-    }
-
-    var alive: Set<String> { Set(gossip.filter { [.alive, .suspect].contains($1) }.keys) }
+    package var alive: Set<String> { Set(gossip.filter { [.alive, .suspect].contains($1) }.keys) }
 
     /// Those that failed or were shut down. Ceph outlives a daemon that only restarts.
     var lost: Set<String> {
@@ -70,5 +55,30 @@ package struct DaemonView: Sendable {
                     || (status == .left
                         && Node(self[ObjectKey(.nodes, name: name)]?.json ?? [:]).isShuttingDown)
             }.keys)
+    }
+}
+
+extension Key {
+    package init(_ key: ObjectKey) {
+        self.init(
+            group: key.resource.group, resource: key.resource.plural, namespace: key.namespace,
+            name: key.name)
+    }
+}
+
+extension Document {
+    /// With its resourceVersion.
+    package var object: JSON? { StoredObject.read(bytes, resourceVersion: modRevision.number) }
+}
+
+extension Snapshot {
+    package subscript(key: ObjectKey) -> Document? { self[Key(key)] }
+
+    package func documents(_ resource: Resource) -> [Document] {
+        list(.resource(group: resource.group, resource: resource.plural)).map(\.document)
+    }
+
+    package func all<Object: KubernetesObject>() -> [Object] {
+        documents(Object.resource).compactMap(\.object).map { Object($0) }
     }
 }

@@ -1,28 +1,37 @@
-import Base
+package import Base
 import ClusterSetup
 import Glibc
 import HostSystem
-import JSON
+package import JSON
 import NIOCore
 import NIOHTTP1
-import NodeConfiguration
-import Objects
+package import NodeConfiguration
+package import Objects
 import OutboundHTTP
-import ReplicatedStorage
+package import ReplicatedStorage
 
 /// This node's API, through its administration socket.
-struct StorageAPI: Sendable {
+package struct StorageAPI: Sendable {
     private let socket: String
 
-    init(_ configuration: MachineConfiguration) {
+    package init(_ configuration: MachineConfiguration) {
         socket = AdministrationClient(configuration: configuration).socket
     }
 
     /// Nil when there is no such object.
-    func get(_ key: ObjectKey) async throws -> JSON? { try await send(.GET, key, tolerating: 404) }
+    package func get(_ key: ObjectKey) async throws -> JSON? {
+        try await send(.GET, key, tolerating: 404)
+    }
 
-    func list<Object: KubernetesObject>(in namespace: String = "") async throws -> [Object] {
-        let list: JSON? = try await get(ObjectKey(Object.resource, namespace: namespace, name: ""))
+    /// - Parameter selector: of fields, escaped for a URL.
+    package func list<Object: KubernetesObject>(
+        in namespace: String = "", where selector: String = ""
+    )
+        async throws -> [Object]
+    {
+        let list: JSON? = try await send(
+            .GET, ObjectKey(Object.resource, namespace: namespace, name: ""),
+            query: selector.isEmpty ? "" : "?fieldSelector=\(selector)", tolerating: 404)
         return (list?["items"]?.array ?? []).map { Object($0) }
     }
 
@@ -31,7 +40,7 @@ struct StorageAPI: Sendable {
     }
 
     /// To create what exists, or to delete what does not, is no error.
-    func perform(_ write: ObjectWrite) async throws {
+    package func perform(_ write: ObjectWrite) async throws {
         switch write {
         case .create(let resource, let json):
             let namespace: String = ObjectMeta(json["metadata"] ?? [:]).namespace
@@ -49,7 +58,7 @@ struct StorageAPI: Sendable {
     @discardableResult
     private func send(
         _ method: HTTPMethod, _ key: ObjectKey, _ body: JSON? = .none, subresource: String = "",
-        tolerating code: Int = 0
+        query: String = "", tolerating code: Int = 0
     ) async throws -> JSON? {
         let path: String = [
             key.resource.group.isEmpty ? "/api" : "/apis", key.resource.apiVersion,
@@ -60,7 +69,8 @@ struct StorageAPI: Sendable {
         let response: HTTPClient.Response
         do {
             response = try await HTTPClient(target: .socket(socket)).request(
-                method, path, headers: [("content-type", type), ("user-agent", "podmesh-storage")],
+                method, path + query,
+                headers: [("content-type", type), ("user-agent", "podmesh-storage")],
                 body: body?.bytes ?? [])
         } catch {
             throw AdministrationClient.unreachable(socket, error)
@@ -76,7 +86,7 @@ struct StorageAPI: Sendable {
 }
 
 extension StorageError {
-    init(_ error: any Error) { self = error as? StorageError ?? StorageError("\(error)") }
+    package init(_ error: any Error) { self = error as? StorageError ?? StorageError("\(error)") }
 }
 
 /// For a thread whose children must not inherit the daemon's priority.
@@ -94,7 +104,7 @@ func execute(_ words: [String], limit: Span = .seconds(30)) async throws
 }
 
 /// Asks until the answer is true. After the limit, the error says what did not happen.
-func poll(
+package func poll(
     for limit: Span, each pause: Duration = .milliseconds(500), or failure: String,
     _ isDone: () async throws -> Bool
 ) async throws {

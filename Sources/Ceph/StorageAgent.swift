@@ -80,13 +80,15 @@ package actor StorageAgent {
         let resources: [Resource] =
             [.storageClasses, .volumeAttachments]
             + (isCoordinator ? [.persistentVolumeClaims, .persistentVolumes] : [])
-        let newest: [Revision] = resources.flatMap(daemon.documents).map(\.modRevision)
+        let newest: [Revision] = resources.flatMap(daemon.snapshot.documents).map(\.modRevision)
         hasVolumes = isCoordinator
         guard exchange(&versions.objects, with: newest) != newest else { return }
         view.objects.version += 1
-        (view.objects.classes, view.objects.attachments) = (daemon.all(), daemon.all())
+        (view.objects.classes, view.objects.attachments) = (
+            daemon.snapshot.all(), daemon.snapshot.all()
+        )
         (view.objects.claims, view.objects.volumes) =
-            isCoordinator ? (daemon.all(), daemon.all()) : ([], [])
+            isCoordinator ? (daemon.snapshot.all(), daemon.snapshot.all()) : ([], [])
     }
 
     private func step(_ input: StorageInput, _ observe: @escaping Observe) {

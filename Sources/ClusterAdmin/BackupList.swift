@@ -1,5 +1,5 @@
+import Backups
 import Base
-import DaemonProcess
 import JSON
 package import NodeConfiguration
 

@@ -8,6 +8,9 @@ package import OutboundHTTP
 /// Talks to the daemon of this machine through its administration socket, which only root can
 /// open. The command line uses it.
 package struct AdministrationClient: Sendable {
+    package static let statusPath: String = "/podmesh/v1/status"
+    package static let snapshotPath: String = "/podmesh/v1/snapshot"
+
     package let socket: String
 
     package init(configuration: MachineConfiguration) {

@@ -43,9 +43,9 @@ package struct ClusterRoutes: Sendable {
     static let prefix = "/podmesh/v1/"
     package static let membersPath = prefix + "members"
     package static let leavePath: String = prefix + "leave"
-    package static let statusPath = prefix + "status"
+    package static let statusPath = AdministrationClient.statusPath
     package static let kubeconfigPath = prefix + "kubeconfig"
-    package static let snapshotPath = prefix + "snapshot"
+    package static let snapshotPath = AdministrationClient.snapshotPath
     package static let keyringPath = prefix + "keyring"
     package static let rotatePath = prefix + "keyring/rotate"
     package static let hurryPath = prefix + "keyring/hurry"

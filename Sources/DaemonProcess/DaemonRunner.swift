@@ -1,3 +1,4 @@
+import Backups
 import Base
 import Ceph
 import ClusterSetup
@@ -94,7 +95,8 @@ package struct DaemonRunner: Sendable {
         await enter(shell, identity)
         AddOnWatch.start(shell)
         // Like it, these end with the process: they may be waiting for a disk or a peer.
-        Task { await BackupWatch(shell, clusterID: identity.clusterID).run() }
+        Task { await shell.snapshots.run() }
+        Task { await shell.backups.run() }
         Task { await CredentialWatch(shell: shell).run() }
         if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
         Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
@@ -303,6 +305,7 @@ package struct DaemonRunner: Sendable {
         for await number in signals {
             guard number != 0 else { break }
             shell.logger.info("stopping", metadata: ["signal": "\(number)"])
+            await shell.backups.shutDown()
             guard await MachinePower.isGoingOff(number) else { break }
             shell.logger.info("node is shutting down: terminating its Pods")
             await shell.endPods(

@@ -1,4 +1,5 @@
 import APIServer
+import Backups
 import Base
 import Daemon
 import Gossip
@@ -50,7 +51,8 @@ extension DaemonShell {
         addAudit(to: &text)
         addReplicatedStorage(to: &text)
         dns.statistics.add(to: &text)
-        backups.withLockedValue { $0 }.add(to: &text)
+        snapshots.status.add(to: &text)
+        BackupAgent.addMetrics(storageView(of: []), to: &text)
         return text.text + ProcessMetrics().text
     }
 

@@ -1,3 +1,4 @@
+import Backups
 import Base
 import Ceph
 import Daemon
@@ -15,7 +16,7 @@ extension DaemonShell {
         [
             "disk": diskProblems, "fencing": fencingProblems, "certificates": certificateProblems,
             "quorum": quorumProblems + voterProblems,
-            "backup": backups.withLockedValue { $0.problems },
+            "backup": snapshots.status.problems,
             "nftables": network.problems, "storage": StorageAgent.problems(storageReport),
         ]
     }

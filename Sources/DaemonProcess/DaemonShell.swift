@@ -1,4 +1,5 @@
 import APIServer
+import Backups
 import Base
 import Ceph
 import ContainerRuntime
@@ -39,7 +40,6 @@ actor DaemonShell {
     let log: LogDirectory
     /// Why a write of the WAL last failed.
     nonisolated let walError: NIOLockedValueBox<ShellError?> = NIOLockedValueBox(nil)
-    nonisolated let backups: NIOLockedValueBox<BackupStatus> = NIOLockedValueBox(BackupStatus())
     let runtime: RuntimeClient
     nonisolated let listLog: ProblemLog
     let network: MachineNetwork
@@ -81,6 +81,9 @@ actor DaemonShell {
     var gossipWatchCount: Int = 0
     var forecastCount: Int = 0
     lazy var replicatedStorage: StorageAgent = StorageAgent(configuration, logger)
+    lazy var snapshots: BackupWatch = BackupWatch(
+        configuration, backupHost, clusterID: identity.clusterID)
+    lazy var backups: BackupAgent = BackupAgent(configuration, backupHost)
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)

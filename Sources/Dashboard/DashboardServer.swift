@@ -68,6 +68,8 @@ package struct DashboardServer: Sendable {
             "storage": WatchSource(
                 "configmaps", selector: "metadata.name%3Dpodmesh-storage",
                 namespace: "kube-system"),
+            "backups": WatchSource(
+                "configmaps", selector: "metadata.name%3Dpodmesh-backup", namespace: "kube-system"),
             "failures": WatchSource(
                 "events", selector: "reason%3DNodeNotReady,involvedObject.kind%3DNode",
                 namespace: "default"),

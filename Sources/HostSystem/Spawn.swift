@@ -5,11 +5,15 @@ import Glibc
 ///
 /// Foundation's `Process` closes only the descriptors that were open a moment before. A pipe that
 /// another thread opens in between stays open in the child, and its reader waits for that child.
-struct Spawn {
+package struct Spawn {
     let program: String
     /// Beginning with the name under which it runs.
     let arguments: [String]
     let environment: [String]
+
+    package init(program: String, arguments: [String], environment: [String]) {
+        (self.program, self.arguments, self.environment) = (program, arguments, environment)
+    }
 
     private typealias CloseFrom =
         @convention(c) (UnsafeMutablePointer<posix_spawn_file_actions_t>, Int32) -> Int32
@@ -24,7 +28,7 @@ struct Spawn {
     /// - Parameters:
     ///   - standard: its standard input, output and error.
     ///   - inheriting: further descriptors, which keep their numbers.
-    func start(
+    package func start(
         standard: [Int32], inheriting: [Int32] = [], inNewSession: Bool = false
     ) throws(ShellError) -> Int32 {
         guard !(arguments + environment).contains(where: \.containsNUL) else {

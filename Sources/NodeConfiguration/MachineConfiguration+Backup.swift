@@ -1,3 +1,6 @@
+import Base
+import Objects
+
 extension MachineConfiguration {
     /// Scheduled snapshots of this node.
     package struct Backup: Sendable, Equatable {
@@ -10,6 +13,8 @@ extension MachineConfiguration {
         package var passphraseFile: String = ""
         /// For `sh`, with the new file as `$1`; empty for none.
         package var copyCommand: String = ""
+        /// The section `restic`, which applies to the whole cluster.
+        var resticSettings: [ClusterSettings.Field: String] = [:]
     }
 
     package var defaultBackupDirectory: String { "\(dataDirectory)/backups" }
@@ -32,5 +37,25 @@ extension MachineConfiguration {
                 "copyCommand", !backup.passphraseFile.isEmpty,
                 "needs backup.passphraseFile: otherwise only the nodes' disks can decrypt a copy")
         }
+    }
+
+    mutating func readRestic(_ reader: ConfigurationReader) throws(ConfigurationError) {
+        var fields: [ClusterSettings.Field: String] = [:]
+        try reader.section("restic") { section throws(ConfigurationError) in
+            let repository: String = try section.string("repository", or: "")
+            try section.check(
+                "repository", repository.isEmpty || ResticRepository(repository) != nil,
+                ResticRepository.rule)
+            let secret: String = try section.string("secret", or: "")
+            try section.check(
+                "secret", secret.isEmpty || DNSName.isSubdomain(secret),
+                "must be the name of a Secret in kube-system")
+            fields = [.resticRepository: repository, .resticSecret: secret]
+            for number in ResticSettings.Number.allCases {
+                let value: Int = try section.integer(number.rawValue, or: -1, in: number.range)
+                if value >= 0 { fields[number.field] = "\(value)" }
+            }
+        }
+        backup.resticSettings = fields.filter { !$0.value.isEmpty }
     }
 }

@@ -106,6 +106,7 @@ extension MachineConfiguration {
         try readFencing(reader)
         try readAudit(reader)
         try readBackup(reader)
+        try readRestic(reader)
         try readLoadBalancer(reader)
         try readTraefik(reader)
         try reader.section("addons") { section throws(ConfigurationError) in

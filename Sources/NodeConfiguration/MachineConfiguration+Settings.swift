@@ -5,6 +5,7 @@ extension MachineConfiguration {
     /// The fields of this file that apply to the whole cluster.
     package var clusterSettings: [ClusterSettings.Field: String] {
         var fields: [ClusterSettings.Field: String] = addOns.traefikSettings
+        fields.merge(backup.resticSettings) { $1 }
         fields[.loadBalancer] = loadBalancer.isEnabled?.description
         fields[.pool] = loadBalancer.addresses.joined(separator: ",")
         fields[.allNodeAddresses] = loadBalancer.usesAllNodeAddresses?.description

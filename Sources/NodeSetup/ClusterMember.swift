@@ -1,4 +1,5 @@
 import ClusterSetup
+import Daemon
 import DaemonProcess
 import HTTP
 import HostSystem
@@ -35,25 +36,30 @@ struct ClusterMember: Sendable {
         await responseCodes(ofPeersOf: configuration, to: "/api").contains(401)
     }
 
-    /// What the peers that are reachable respond to a GET with this node's certificate.
+    /// What the peers that are reachable respond to a GET with this node's certificate. They are
+    /// verified as on Raft's links, so with `update` a wrong clock does not hide them.
     static func responseCodes(
         ofPeersOf configuration: MachineConfiguration, and addresses: [String] = [],
-        to path: String
+        trusting update: TrustUpdate? = nil, to path: String
     ) async -> Set<Int> {
         let directory: String = configuration.dataDirectory
         guard let identity = try? IdentityDirectory(dataDirectory: directory).read(),
             let trust = try? MachineTrust(identity)
         else { return [] }
+        if let update {
+            trust.setSerials(revoked: update.revokedSerials, current: update.currentSerials)
+        }
         let peers: [IdentityDirectory.Seed] =
             PeersFile(dataDirectory: directory).read() + identity.seeds
         return await withTaskGroup(of: Int?.self) { group in
             for address in Set(
                 peers.filter { $0.name != identity.machine }.map(\.address) + addresses)
             {
-                let client: HTTPClient = HTTPClient(
+                var client: HTTPClient = HTTPClient(
                     target: .tls(
                         host: address, port: configuration.api.port, context: trust.peerClient))
-                group.addTask { try? await client.request(.GET, path).code }
+                client.verify = trust.verifyPeer
+                group.addTask { [client] in try? await client.request(.GET, path).code }
             }
             var codes: Set<Int> = []
             for await case let code? in group { codes.insert(code) }

@@ -1,7 +1,8 @@
+import Backups
 import Base
-import ClusterAdmin
 import ClusterSetup
 import HostSystem
+import JSON
 package import NodeConfiguration
 
 /// `podmesh recover`: continues a cluster that has lost its quorum on this node alone.
@@ -22,7 +23,7 @@ package struct NodeRecovery: Sendable {
         let services: NodeServices = NodeServices(configuration: configuration)
         if disk.isInterrupted {
             say("Finishing an interrupted recovery.")
-            try services.whileDaemonIsStopped { try disk.run(at: .now) }
+            try services.whileDaemonIsStopped { try recover(disk) }
         } else if case let preview = try disk.preview(), !preview.isOnlyVoter {
             try await requireLostQuorum(preview)
             try configuration.checkMayVote(to: "recover the cluster")
@@ -30,18 +31,30 @@ package struct NodeRecovery: Sendable {
             try confirm()
             // Nodes may have returned while the question was open.
             try await requireLostQuorum(preview)
-            try services.whileDaemonIsStopped { try disk.run(at: .now) }
+            try services.whileDaemonIsStopped { try recover(disk) }
         } else {
             say("\(configuration.name) is the only voter, so it needs no recovery.")
         }
         return try await NodeUp(defaults: NodeDefaults(), token: nil, say: say).start(configuration)
     }
 
-    /// Asks the peers, because this node's daemon may be all that is down. The file of peers lacks
-    /// those that it has not heard since it started.
+    private func recover(_ disk: DiskRecovery) throws {
+        try disk.run(at: .now)
+        do {
+            try BackupDirectory(configuration).saveStoredState()
+        } catch {
+            say("Warning: no snapshot of the recovered cluster was saved: \(error)")
+        }
+    }
+
+    /// Asks the peers too, because this node's daemon may be all that is down. The file of peers
+    /// lacks those that it has not heard since it started.
     private func requireLostQuorum(_ preview: DiskRecovery.Preview) async throws(ShellError) {
+        let status: [UInt8]? = try? await AdministrationClient(configuration: configuration)
+            .get(AdministrationClient.statusPath)
+        let leader: String? = status.flatMap { try? JSON(parsing: $0) }?["raft"]?["leader"]?.string
         let codes: Set<Int> = await ClusterMember.responseCodes(
-            ofPeersOf: configuration, and: preview.otherAddresses,
+            ofPeersOf: configuration, and: preview.otherAddresses, trusting: preview.trust,
             to: "/api/v1/nodes/\(configuration.name)")
         if codes.contains(401) {
             throw ShellError(
@@ -49,7 +62,7 @@ package struct NodeRecovery: Sendable {
                 underlying: "this node was removed, or another one has recovered the cluster; run "
                     + "\"podmesh reset\" here, and join again")
         }
-        guard codes.isDisjoint(with: [200, 404]) else {
+        guard leader == nil, codes.isDisjoint(with: [200, 404]) else {
             throw ShellError(
                 .badRequest, "recover the cluster",
                 underlying: "it has a quorum, and a recovery would split it; see \"podmesh doctor\""

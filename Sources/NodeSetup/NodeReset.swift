@@ -1,3 +1,4 @@
+import Backups
 import Base
 import Ceph
 import ClusterSetup
@@ -43,6 +44,7 @@ package struct NodeReset: Sendable {
             try FileTree.remove(try DataDirectory.forget(configuration.dataDirectory))
         }
         try Folder.remove(NodeUp.kubeconfigPath)
+        try BackupWorkspace.remove(configuration)
         say("Removing Pods.")
         try services.startRuntime()
         try await removePods()

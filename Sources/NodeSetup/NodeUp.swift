@@ -1,3 +1,4 @@
+package import Backups
 import Base
 import ClusterAdmin
 import ClusterSetup
@@ -32,6 +33,20 @@ package struct NodeUp: Sendable {
     package func run() async throws -> String {
         let configuration: MachineConfiguration = try await configure()
         try await enterCluster(configuration)
+        return try await start(configuration)
+    }
+
+    /// The same with a cluster from a backup.
+    ///
+    /// - Parameter confirm: throws to leave the data directory as it is.
+    package func restore(_ restore: ClusterRestore, confirm: () throws -> Void) async throws
+        -> String
+    {
+        let configuration: MachineConfiguration = try await configure()
+        if try !restore.isDone(in: configuration) {
+            try Folder.remove(Self.kubeconfigPath)
+            try await restore.run(configuration, confirm: confirm)
+        }
         return try await start(configuration)
     }
 

@@ -27,6 +27,14 @@ package struct ClusterSettings: KubernetesObject {
         case traefikClientIP = "traefik.preserveClientIP"
         case respread = "control.respread"
         case denyExternalIPs = "control.denyServiceExternalIPs"
+        case resticRepository = "restic.repository"
+        case resticSecret = "restic.secret"
+        case resticInterval = "restic.intervalHours"
+        case resticKeepLast = "restic.keepLast"
+        case resticKeepDaily = "restic.keepDaily"
+        case resticKeepWeekly = "restic.keepWeekly"
+        case resticKeepMonthly = "restic.keepMonthly"
+        case resticMemory = "restic.memoryMegabytes"
         /// The fields that are true unless they are set, separated by commas.
         case enabledByDefault
     }

@@ -38,6 +38,9 @@ package struct HTTPClient: Sendable {
 
     package let target: Target
     package var timeout = TimeAmount.seconds(10)
+    /// Takes the place of the context's own verification of the server.
+    package var verify:
+        (@Sendable ([NIOSSLCertificate], EventLoopPromise<NIOSSLVerificationResult>) -> Void)?
     var answerBytesMax = 64 * 1024 * 1024
     private let pool: ConnectionPool?
 
@@ -132,7 +135,11 @@ package struct HTTPClient: Sendable {
                     let pipeline = channel.pipeline.syncOperations
                     if case .tls(_, _, let context, let serverName) = target {
                         try pipeline.addHandler(
-                            NIOSSLClientHandler(context: context, serverHostname: serverName))
+                            verify.map {
+                                try NIOSSLClientHandler(
+                                    context: context, serverHostname: serverName,
+                                    customVerificationCallback: $0)
+                            } ?? NIOSSLClientHandler(context: context, serverHostname: serverName))
                     }
                     try pipeline.addHTTPClientHandlers()
                     try pipeline.addHandler(ResponseCollector())

@@ -1,7 +1,7 @@
 import ArgumentParser
+import Backups
 import Base
 import ClusterAdmin
-import ClusterSetup
 import Disk
 import Foundation
 import HostSystem

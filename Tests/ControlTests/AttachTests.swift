@@ -35,6 +35,22 @@ import Testing
         #expect(cluster.events("SuccessfulAttachVolume").count == 1)
     }
 
+    @Test func `a PVC that is being restored is neither attached nor scheduled`() {
+        var cluster = ControlHarness.withDriver()
+        let claim = ObjectKey(.persistentVolumeClaims, namespace: "default", name: "data")
+        cluster.must(.patch(claim, ["metadata": ["annotations": [RestoreHold.annotation: "true"]]]))
+        cluster.addPod("one", on: "machine-1")
+        var set = ControlHarness.workload(.replicaSets, replicas: 1)
+        set[path: ["spec", "template", "spec", "volumes"]] = ControlHarness.volumes("data")
+        cluster.must(.create(.replicaSets, set))
+        cluster.settle()
+        #expect(cluster.attachments.isEmpty && cluster.pods().count { $0.nodeName == nil } == 1)
+        #expect(cluster.events("FailedScheduling").joined().contains("waiting to be restored"))
+        cluster.must(.patch(claim, ["metadata": ["annotations": [RestoreHold.annotation: .null]]]))
+        cluster.settle()
+        #expect(cluster.attachments.count == 1 && cluster.pods().allSatisfy { $0.nodeName != nil })
+    }
+
     @Test func `a volume moves only after it is unmounted and detached`() throws {
         var cluster = mounted()
         cluster.addPod("two", on: "machine-2")

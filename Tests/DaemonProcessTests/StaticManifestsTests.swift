@@ -1,4 +1,5 @@
 import DaemonProcess
+import HostSystem
 import JSON
 import Logging
 import TestSupport

@@ -45,6 +45,8 @@ struct Cluster: Sendable {
     /// The same, to break their storage.
     static let repaired = Cluster(
         of: 4, in: "repaired", networks: ["172.30.109"], option: "--installed")
+    /// Three installed nodes, to lose with their disks.
+    static let burnt = Cluster(of: 3, in: "burnt", networks: ["172.30.110"], option: "--installed")
     /// Two installed nodes, for what users bring from k3s.
     static let migrated = Cluster(
         of: 2, in: "migrated", networks: ["172.30.108"], option: "--installed")

@@ -33,7 +33,7 @@ extension JourneyTests {
                 cat >>/etc/podmesh/config.yaml <<'END'
                 \(backup("copyCommand"))
                 END
-                \(backup("/dev/urandom"))
+                \(backup("install -m 600"))
                 """, on: "machine-1")
             try await rejoin("machine-3")
 

@@ -13,11 +13,11 @@ actor Lanes {
     private static let first = [
         "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
-        "Applications", "Reboots", "Recovery", "Guides", "SickDisks",
+        "Applications", "Backups", "Reboots", "Recovery", "Guides", "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = [
-        "Dashboard", "ForkBomb", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage",
+        "Dashboard", "Disaster", "ForkBomb", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage",
         "StorageMaintenance", "StorageRepair",
     ]
 

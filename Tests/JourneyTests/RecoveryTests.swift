@@ -15,6 +15,23 @@ extension JourneyTests {
             #expect(result.status == 1 && result.errors.contains(words), "\(result)")
         }
 
+        /// The peers' certificates are not valid yet by this clock. First its daemon is hidden, so
+        /// that only they can tell of the quorum; then they are, so that only it can.
+        private func expectRejectionWithWrongClock() async throws {
+            let recover = """
+                LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME=-400d NO_FAKE_STAT=1 \
+                FAKETIME_DONT_FAKE_MONOTONIC=1 env podmesh recover 2>&1 | grep 'it has a quorum'
+                """
+            try await cluster.shell(
+                "machine-3",
+                """
+                socket=/var/lib/podmesh/podmesh.sock
+                mv $socket $socket.hidden; \(recover); mv $socket.hidden $socket
+                iptables -I OUTPUT -p tcp --dport 6443 -j REJECT; \(recover)
+                iptables -D OUTPUT -p tcp --dport 6443 -j REJECT
+                """)
+        }
+
         @Test func `the backup guide's procedures keep every write on the survivor's disk`()
             async throws
         {
@@ -27,6 +44,7 @@ extension JourneyTests {
             try #require(await secretCount(through: "machine-2") == 10)
             let total = try await cluster.onHost("kubectl get secrets -A -o name").lines.count
             try await expectRejection(on: "machine-2", saying: "it has a quorum")
+            try await expectRejectionWithWrongClock()
             for node in cluster.names { try await cluster.perform("kill", node) }
             try await cluster.perform("start", "machine-2")
             try await eventually("its daemon runs") {
@@ -37,6 +55,16 @@ extension JourneyTests {
             try await cluster.shell("machine-2", "echo y | podmesh recover")
             #expect(try await secretCount(through: "machine-2") == 10)
             let join = try await cluster.shell("machine-2", "podmesh recover").trimmed
+            // Earlier snapshots open without the old state, and there is a new one.
+            try await cluster.shell(
+                "machine-2",
+                """
+                mv /var/lib/podmesh/old /var/lib/old
+                podmesh snapshot status /var/lib/last.snapshot
+                podmesh snapshot status $(podmesh snapshot list | grep -o '/.*' | tail -n 1) |
+                    grep 'revision  *1[0-9]\\{9\\}'
+                mv /var/lib/old /var/lib/podmesh/old
+                """)
 
             // The other two return, and go on as the old cluster.
             try await cluster.onHost("start machine-1 machine-3")

@@ -82,6 +82,28 @@ import Testing
         #expect(world.pod("two")?.isReady == true)
     }
 
+    @Test func `a PVC that is being restored starts no Pod, and stops none`() {
+        let world = world(local)
+        func hold(_ annotations: JSON) {
+            world.put(
+                ObjectKey(.persistentVolumeClaims, namespace: "default", name: "data"),
+                [
+                    "metadata": ["name": "data", "uid": "u1", "annotations": annotations],
+                    "spec": ["volumeName": "pv"], "status": ["phase": "Bound"],
+                ])
+        }
+        world.apply(pod("one"))
+        world.run(for: .seconds(2))
+        hold([RestoreHold.annotation: "true"])
+        world.apply(pod("two"))
+        world.run(for: .seconds(10))
+        #expect(world.pod("one")?.isReady == true && world.pod("two")?.isReady != true)
+        #expect(world.events.contains { $0 == "FailedMount" && $1.contains("to be restored") })
+        hold([:])
+        world.run(for: .seconds(30))
+        #expect(world.pod("two")?.isReady == true)
+    }
+
     @Test func `who mounts a volume first decides about its group`() {
         let world = world(local)
         func groups() -> [PreparationStep] {

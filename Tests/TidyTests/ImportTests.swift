@@ -9,12 +9,14 @@ import Testing
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
+            "BackupPlan",
         ]
 
     private static let shells = [
         "HostSystem", "HostFacts", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk",
         "ContainerRuntime", "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork",
-        "ClusterSetup", "Ceph", "DaemonProcess", "ClusterAdmin", "NodeSetup", "Dashboard",
+        "ClusterSetup", "Ceph", "Backups", "DaemonProcess", "ClusterAdmin", "NodeSetup",
+        "Dashboard",
     ]
 
     private static let libraries = [
@@ -50,6 +52,7 @@ import Testing
         "AddOns": objects + ["Store", "APIResources", "Control"],
         "Kubelet": objects,
         "ReplicatedStorage": objects,
+        "BackupPlan": objects + ["ReplicatedStorage"],
         "Services": ["Base", "Gossip"],
         "Daemon": cores,
         "Simulator": cores + ["Daemon"],
@@ -76,7 +79,7 @@ import Testing
             "podmesh",
             shells + [
                 "Base", "JSON", "Daemon", "Simulator", "Bench", "Foundation", "ArgumentParser",
-                "ReplicatedStorage",
+                "ReplicatedStorage", "BackupPlan", "Objects",
             ]
         ),
     ]

@@ -39,13 +39,13 @@ remove_tree() {
 
 has_conda() { command -v micromamba >/dev/null && [ "$(dpkg --print-architecture)" = amd64 ]; }
 
-# conda_program NAME=VERSION=BUILD DIRECTORY: puts conda-forge's program NAME there.
+# conda_program NAME=VERSION=BUILD DIRECTORY [PROGRAM]: puts conda-forge's program there.
 conda_program() {
     prefix=$root/.build/conda
     remove_tree "$prefix"
     micromamba create --yes --quiet --no-deps --override-channels --channel conda-forge \
         --prefix "$prefix" "$1" >/dev/null || fail "cannot install $1 from conda-forge"
-    install -D --target-directory "$2" "$prefix/bin/${1%%=*}"
+    install -D --target-directory "$2" "$prefix/bin/${3:-${1%%=*}}"
     remove_tree "$prefix"
 }
 

@@ -29,6 +29,24 @@ END
     kubectl uncordon vm-1
 }
 
+# vm-1 creates and prunes the repository with restic 0.14, and vm-3 reads the volume with 0.18.
+test_backup() {
+    on 1 "mkdir /srv/backups; exportfs -o rw,no_root_squash $network.13:/srv/backups"
+    on 3 "mount --mkdir $network.11:/srv/backups /srv/backups"
+    kubectl create secret generic podmesh-backup --namespace kube-system \
+        --from-literal RESTIC_PASSWORD=emulated
+    kubectl patch configmap podmesh-settings --namespace kube-system \
+        --patch '{"data": {"restic.repository": "/srv/backups"}}'
+    await "the volume is backed up" on 3 podmesh backup now
+    await "a copy is restored" on 3 podmesh backup restore --pvc data-store-0 --as copy --yes
+    expect "it has the file" on 3 \
+        'podmesh storage export copy copy.tar && tar -xOf copy.tar ./file | grep kept'
+    kubectl delete pvc copy
+    kubectl patch configmap podmesh-settings --namespace kube-system \
+        --patch '{"data": {"restic.repository": null}}'
+    on 3 umount /srv/backups
+}
+
 test_storage() {
     on 1 cat /etc/podmesh/kubeconfig >"$KUBECONFIG"
     # The registry lacks its image, and the retries take CPU.
@@ -45,6 +63,10 @@ test_storage() {
     expect "Ceph outlives the daemon" test "$(on 3 'pgrep "^ceph-(mon|osd)"')" = "$daemons"
     await "the volume takes a write" in_store 'echo kept | dd of=/data/file conv=fsync'
     await "the restart is over" sh -c '! kubectl describe node vm-3 | grep podmesh.io/restarting'
+
+    expect "the OSD counts failed reads" on 3 \
+        'ceph daemon /run/podmesh/ceph/osd.asok perf dump bluestore | grep \"read_eio'
+    test_backup
 
     ip link set tap2 nomaster
     await "the volume follows its Pod out of a partition" has_store_on vm-1

@@ -117,6 +117,7 @@ export class Cluster {
   evictions = new Collection();
   failures = new Collection();
   storage = new Collection();
+  backups = new Collection();
   /** When the newest frame arrived, by the cluster's clock. */
   frameTime = 0;
   /** Recent leads of the server's clock over that of `podmesh dashboard`, less transit times. */

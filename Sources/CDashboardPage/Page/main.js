@@ -1,6 +1,7 @@
 // Connects the feed to the views.
 
 import { follow, openSession } from "./api.js";
+import { renderBackups } from "./backups.js";
 import { Cluster } from "./cluster.js";
 import { DetailsView } from "./details.js";
 import { byId } from "./dom.js";
@@ -29,6 +30,7 @@ function render() {
   renderStatus(cluster, overview);
   renderTimeline(outageLog.outages(), cluster, overview);
   listNodes(overview);
+  renderBackups(cluster);
   detailsView.render(overview);
   if (nodesView.render(cluster, overview, outageLog)) lastRender = performance.now();
   else scheduleRender();

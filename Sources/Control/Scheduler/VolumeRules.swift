@@ -60,6 +60,10 @@ struct VolumeRules {
         if claim.record.isBeingDeleted {
             return "persistentvolumeclaim \"\(key.name)\" is being deleted"
         }
+        if let hold = claim.restoreHold, hold == .held || claim.isBound || claim.selectedNode != nil
+        {
+            return RestoreHold.message(forClaim: key.name)
+        }
         return isEphemeral ? claim.refusal(of: pod.pod) : nil
     }
 

@@ -88,7 +88,10 @@ package enum AttachController: Controller {
     private static func attach(
         _ user: User, to node: String, in state: ClusterState, _ result: inout Reconciliation
     ) {
-        guard state.node(named: node) != nil, !state.isMachineAway(node) else { return }
+        // A restore attaches the volume itself.
+        guard state.node(named: node) != nil, !state.isMachineAway(node),
+            user.volume.volume.claim.flatMap(state.claim)?.restoreHold == nil
+        else { return }
         let attachment: VolumeAttachment = VolumeAttachment(
             driver: user.volume.source.driver, handle: user.volume.source.handle,
             persistentVolume: user.volume.volume.key.name, node: node)

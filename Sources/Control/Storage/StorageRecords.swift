@@ -54,6 +54,7 @@ struct ClaimRecord {
     var phase: String { record.status["phase"]?.string ?? "Pending" }
     var annotations: [String: String] { record.metadata.annotations }
     var selectedNode: String? { annotations[Self.selectedNode] }
+    var restoreHold: RestoreHold? { RestoreHold(of: record.json) }
     /// The volume is the claim's and the claim the volume's.
     var isBound: Bool { !volumeName.isEmpty && annotations[Self.bindCompleted] != nil }
 

@@ -104,6 +104,13 @@ struct PodVolumes {
                 volume: claimed.name, message: "no matching NodeSelectorTerms",
                 step: "NodeAffinity check", mustRetry: true)
         }
+        if let name = ClaimedVolume.claimName(of: volume, in: pod),
+            let claim = sources.document(.persistentVolumeClaims, pod.namespace, name),
+            RestoreHold(of: claim) != nil
+        {
+            return VolumeError(
+                volume: claimed.name, message: RestoreHold.message(forClaim: name), mustRetry: true)
+        }
         guard claimed.isForOnePod, held.keys.contains(claimed.name) else { return nil }
         return VolumeError(
             volume: claimed.name,

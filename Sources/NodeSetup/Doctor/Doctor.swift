@@ -1,3 +1,4 @@
+import Backups
 import Base
 import ClusterSetup
 import ContainerRuntime
@@ -40,6 +41,7 @@ package struct Doctor: Sendable {
         ])
         if includingNode, members != nil {
             await addDaemonProblems(to: &report)
+            await addBackups(to: &report)
             let reason: String? = await NodeReadiness.obstacle(of: configuration)
             let problem: HostProblem? = reason.map {
                 HostProblem("not Ready: \($0)", fix: NodeServices.logHint)
@@ -69,12 +71,17 @@ package struct Doctor: Sendable {
             let found = try? JSONDecoder().decode([String: [HostProblem]].self, from: Data(bytes))
         else { return }
         for (name, problems) in found.sorted(by: { $0.key < $1.key }) {
-            if let index = report.checks.firstIndex(where: { $0.name == name }) {
-                report.checks[index].problems += problems
-            } else {
-                report.checks.append((name, problems))
-            }
+            report.add(problems, to: name)
         }
+    }
+
+    private func addBackups(to report: inout DoctorReport) async {
+        let found: (notes: [String], problems: [HostProblem]) = await BackupAdministration(
+            configuration
+        ) { _ in }.examine()
+        let snapshot: HostProblem? = try? BackupDirectory(configuration).problem
+        report.add((snapshot.map { [$0] } ?? []) + found.problems, to: "backup")
+        if !found.notes.isEmpty { report.notes["backup"] = found.notes }
     }
 
     private var programs: [HostProblem] {

@@ -4,6 +4,15 @@ import JSON
 /// The outcome of each check of `podmesh doctor`.
 package struct DoctorReport: Sendable {
     var checks: [(name: String, problems: [HostProblem])] = []
+    /// Facts that a check shows whatever its outcome.
+    var notes: [String: [String]] = [:]
+
+    mutating func add(_ problems: [HostProblem], to name: String) {
+        guard let index = checks.firstIndex(where: { $0.name == name }) else {
+            return checks.append((name, problems))
+        }
+        checks[index].problems += problems
+    }
 
     package var problems: [HostProblem] { checks.flatMap(\.problems) }
     package var hasErrors: Bool { problems.contains(where: \.isError) }
@@ -27,11 +36,13 @@ package struct DoctorReport: Sendable {
 
     private func lines(includingPassed: Bool) -> String {
         checks.flatMap { name, problems -> [String] in
-            guard !problems.isEmpty else { return includingPassed ? ["ok       \(name)"] : [] }
-            return problems.map {
+            let found: [String] = problems.map {
                 "\($0.isError ? "error  " : "warning")  \(name): \($0.message)\n"
                     + "         fix: \($0.fix)"
             }
+            guard includingPassed else { return found }
+            return (found.isEmpty ? ["ok       \(name)"] : found)
+                + (notes[name] ?? []).map { "         \($0)" }
         }.joined(separator: "\n")
     }
 }

@@ -34,7 +34,16 @@ package struct StorageWarning: Sendable, Equatable {
     let subject: ObjectKey
     let uid: String
     package let reason: String
-    var message: String = ""
+    package var message: String
+    private let component: String
+
+    package init(
+        subject: ObjectKey, uid: String, reason: String, message: String,
+        component: String = StorageCluster.driver
+    ) {
+        (self.subject, self.uid, self.reason) = (subject, uid, reason)
+        (self.message, self.component) = (message, component)
+    }
 
     /// Within ten minutes, an Event with the same reason has the same name and so is not repeated.
     package func write(at wall: WallTime) -> ObjectWrite {
@@ -52,7 +61,7 @@ package struct StorageWarning: Sendable, Equatable {
             ("firstTimestamp", wall.rfc3339), ("lastTimestamp", wall.rfc3339),
         ]
         for (name, text) in fields { event[name] = .string(text) }
-        event["source"] = ["component": .string(StorageCluster.driver)]
+        event["source"] = ["component": .string(component)]
         return .create(.events, event)
     }
 }

@@ -145,7 +145,7 @@ package struct StorageCluster: Sendable, Equatable {
 }
 
 extension ObjectKey {
-    var emptyObject: JSON {
+    package var emptyObject: JSON {
         var metadata: JSON = ["name": .string(name)]
         if resource.isNamespaced { metadata["namespace"] = .string(namespace) }
         return [

@@ -77,6 +77,8 @@ extension StorageObjects {
         let missing: Set<String> = expected.subtracting(pool.volumes)
         let uids: [String?] = volumes.filter { $0.image.map(missing.contains) == true }
             .map(\.claimUID)
-        return claims.filter { uids.contains($0.uid) && !$0.isBeingDeleted }
+        return claims.filter {
+            uids.contains($0.uid) && !$0.isBeingDeleted && $0.restoreHold == nil
+        }
     }
 }

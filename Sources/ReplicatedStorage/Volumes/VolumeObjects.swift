@@ -10,8 +10,8 @@ package struct VolumeClaim: KubernetesObject {
     package init(_ json: JSON) { self.json = json }
 
     var spec: JSON { json["spec"] ?? [:] }
-    var className: String? { spec["storageClassName"]?.string }
-    var accessModes: [String] { spec["accessModes"].strings }
+    package var className: String? { spec["storageClassName"]?.string }
+    package var accessModes: [String] { spec["accessModes"].strings }
     package var volumeName: String { spec["volumeName"]?.string ?? "" }
     package var isBlock: Bool { spec["volumeMode"]?.string == "Block" }
 
@@ -25,6 +25,8 @@ package struct VolumeClaim: KubernetesObject {
     /// Of the image and the PersistentVolume that are provisioned for it.
     var imageName: String { "pvc-\(uid)" }
     package var title: String { "\(namespace)/\(name)" }
+
+    package var restoreHold: RestoreHold? { RestoreHold(of: json) }
 
     /// The size that an expansion has been promised.
     var allocatedBytes: Int64? {
@@ -56,15 +58,21 @@ package struct PersistentVolume: KubernetesObject {
     package init(_ json: JSON) { self.json = json }
 
     var spec: JSON { json["spec"] ?? [:] }
-    var bytes: Int64 { Quantity(spec["capacity"]?["storage"]?.string ?? "")?.value ?? 0 }
+    package var bytes: Int64 { Quantity(spec["capacity"]?["storage"]?.string ?? "")?.value ?? 0 }
     package var claimUID: String? { spec["claimRef"]?["uid"]?.string }
     var isReleased: Bool { json["status"]?["phase"]?.string == "Released" }
-    var isReclaimed: Bool { spec["persistentVolumeReclaimPolicy"]?.string == "Delete" }
+    package var isReclaimed: Bool { spec["persistentVolumeReclaimPolicy"]?.string == "Delete" }
     package var localPath: String? { HostPathVolume(in: spec)?.path }
 
     package func isReachable(from node: Node) -> Bool {
         guard let required = spec["nodeAffinity"]?["required"] else { return true }
         return NodeSelector(required).matches(name: node.name, labels: node.metadata.labels)
+    }
+
+    /// The node that a local volume is on, as its provisioner has noted it.
+    package var homeNode: String? {
+        let term: JSON? = spec["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?[0]
+        return term?["matchExpressions"]?[0]?["values"].strings.first
     }
 
     /// Nil unless it is a replicated volume with a valid handle.
@@ -91,9 +99,16 @@ package struct StorageClass: KubernetesObject {
     package init(_ json: JSON) { self.json = json }
 
     package var isReplicated: Bool { json["provisioner"]?.string == StorageCluster.driver }
+    package var isLocal: Bool { json["provisioner"]?.string == LocalProvisioner.name }
     var parameters: [String: String] { json["parameters"].stringMap }
     var reclaimPolicy: JSON { json["reclaimPolicy"] ?? "Delete" }
     var mountOptions: JSON { json["mountOptions"] ?? [] }
+}
+
+extension Pod {
+    package func uses(claim name: String) -> Bool {
+        volumes.contains { $0["persistentVolumeClaim"]?["claimName"]?.string == name }
+    }
 }
 
 extension VolumeAttachment {
@@ -105,7 +120,7 @@ extension VolumeAttachment {
 
 extension KubernetesObject {
     /// A merge patch that fails if the object has changed since this version.
-    func patch(_ changes: JSON, subresource: String? = nil) -> ObjectWrite {
+    package func patch(_ changes: JSON, subresource: String? = nil) -> ObjectWrite {
         var patch: JSON = changes
         patch[path: ["metadata", "resourceVersion"]] = .string(metadata.resourceVersion)
         return .patch(key, patch, subresource: subresource)

@@ -256,6 +256,18 @@ def the_storage_report_is_shown():
 
 
 @check
+def the_last_backup_of_each_pvc_is_shown():
+    record = {"title": "shop/data", "lastSuccess": "2026-03-01T00:00:00Z", "error": HTML}
+    configmap = ["configmap", "podmesh-backup", "--namespace=kube-system"]
+    kubectl("create", *configmap, f"--from-literal=pvc.1={json.dumps(record)}")
+    try:
+        for text in ["shop/data", "Failed", "ago, 2026-03-01", HTML]:
+            browser.wait_for("#backup-rows tr", text)
+    finally:
+        kubectl("delete", *configmap)
+
+
+@check
 def the_viewer_of_a_namespace_gets_that_and_a_message():
     with another_tab():
         # Its server is dead, and it may not list Nodes to find another.

@@ -19,12 +19,4 @@ extension StoredState {
         store.snapshot[Key(group: "", resource: "nodes", name: node.text)]
             .flatMap { Node($0.json).internalAddress }
     }
-
-    /// Encrypted for the members, and for the passphrase.
-    func writeBackup(to path: String, passphrase: String?) throws(ShellError) {
-        let recipients: KeyEnvelope.Recipients = KeyEnvelope.Recipients(
-            machines: members.map { ($0.name, $0.vaultKey) }, passphrase: passphrase)
-        try SnapshotWriter.write(
-            store, metadata, to: path, .recipients(recipients), savedAt: WallTime.now.seconds)
-    }
 }

@@ -1,6 +1,5 @@
 import Base
 import ClusterSetup
-import DaemonProcess
 import Disk
 import Glibc
 package import HostSystem
@@ -10,6 +9,7 @@ import NIOHTTP1
 import NIOPosix
 package import NodeConfiguration
 import OutboundHTTP
+import Raft
 import Store
 
 /// Saves the Store of the running cluster into a file: the daemon of this machine sends it block by
@@ -39,13 +39,15 @@ package struct SnapshotDownload: Sendable {
         let summary: SnapshotArchive.Summary
         do throws(ShellError) {
             if let stored {
-                try stored.writeBackup(to: side, passphrase: passphrase)
+                try SnapshotArchive.write(
+                    stored.store, stored.metadata, to: side, passphrase: passphrase)
             } else {
-                let administration = ClusterAdministration(configuration: configuration)
-                let recipients = KeyEnvelope.Recipients(
-                    machines: try await administration.vaultKeys(), passphrase: passphrase)
-                let file = try SealedFileWriter(creating: side, .recipients(recipients))
-                try await receive(into: file, progress)
+                let plain = try MemoryFile()
+                defer { withExtendedLifetime(plain) {} }
+                try await receive(into: SealedFileWriter(creating: plain.path, .plain), progress)
+                let archive = try SnapshotArchive(opening: plain.path, with: KeyEnvelope.Opener())
+                try SnapshotArchive.write(
+                    archive.store, archive.metadata, to: side, passphrase: passphrase)
             }
             summary = try SnapshotArchive(
                 opening: side,
@@ -66,7 +68,7 @@ package struct SnapshotDownload: Sendable {
     /// more than the disk, as after the disk has failed.
     private func stateAheadOfDaemon() async throws(ShellError) -> StoredState? {
         let status: [UInt8]? = try? await AdministrationClient(configuration: configuration)
-            .get(ClusterRoutes.statusPath)
+            .get(AdministrationClient.statusPath)
         guard let status, let served = (try? JSON(parsing: status))?["store"]?["revision"]?.integer
         else { return try StoredState.read(configuration.dataDirectory) }
         let stored: StoredState? = try? StoredState.read(configuration.dataDirectory)
@@ -98,7 +100,7 @@ package struct SnapshotDownload: Sendable {
             }.connect(unixDomainSocketPath: socket).get()
             defer { channel.close(promise: nil) }
             var head = HTTPRequestHead(
-                version: .http1_1, method: .GET, uri: ClusterRoutes.snapshotPath)
+                version: .http1_1, method: .GET, uri: AdministrationClient.snapshotPath)
             head.headers.replaceOrAdd(name: "host", value: "podmesh")
             head.headers.replaceOrAdd(name: "connection", value: "close")
             channel.send(head)

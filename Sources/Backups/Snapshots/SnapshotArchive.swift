@@ -90,6 +90,16 @@ package struct SnapshotArchive: Sendable {
         try Self.restore(store, metadata, as: configuration, oldFolder: oldFolder, at: now)
     }
 
+    /// With a new CA, and with changes to the snapshot's objects.
+    func restore(
+        _ configuration: MachineConfiguration, applying operations: [Store.Operation],
+        at now: WallTime
+    ) throws(ShellError) {
+        var changed: StoreCore = store
+        for operation in operations { try changed.commit([operation], by: configuration.name) }
+        try Self.restore(changed, metadata, as: configuration, oldFolder: nil, at: now)
+    }
+
     static func restore(
         _ store: StoreCore, _ metadata: RaftSnapshotMetadata,
         as configuration: MachineConfiguration, oldFolder: String?, at now: WallTime
@@ -109,20 +119,25 @@ package struct SnapshotArchive: Sendable {
         let cluster = try RestoredCluster(
             of: IdentityBook(store.snapshot), keyring, oldFolder: oldFolder, configuration, at: now)
         var store = store
-        let transaction = Transaction(
-            id: CommandID(
-                origin: configuration.name, epoch: .random(in: 0 ... .max), sequence: 1),
-            preconditions: [], operations: cluster.operations)
-        guard case .committed = store.apply(
-            transaction.encode(), index: store.appliedIndex + 1
-        ).result else {
-            throw ShellError(.corrupt, "write the new node's identity into the snapshot")
-        }
+        try store.commit(cluster.operations, by: configuration.name)
         try LogDirectory.create(
             path, clusterID: keyring.clusterID, keys: cluster.founder.storageKeys,
             restoring: store.restored(at: restored.index), restored, at: now)
         // Written last: no daemon starts without it on what an interruption left.
         try identity.write(cluster.founder.contents)
+    }
+}
+
+extension StoreCore {
+    fileprivate mutating func commit(
+        _ operations: [Store.Operation], by name: MachineName
+    ) throws(ShellError) {
+        let transaction = Transaction(
+            id: CommandID(origin: name, epoch: .random(in: 0 ... .max), sequence: 1),
+            preconditions: [], operations: operations)
+        guard case .committed = apply(transaction.encode(), index: appliedIndex + 1).result else {
+            throw ShellError(.corrupt, "write the restored cluster's changes into the snapshot")
+        }
     }
 }
 
@@ -140,7 +155,15 @@ private struct RestoredCluster {
         _ configuration: MachineConfiguration, at now: WallTime
     ) throws(ShellError) {
         let name = configuration.name
-        let vaultKey = GossipIdentity.generate()
+        // A node that goes on keeps its key, and so can open its earlier snapshots.
+        let former: IdentityDirectory.Contents? = oldFolder.flatMap {
+            try? IdentityDirectory(dataDirectory: $0).read()
+        }
+        let vaultKey: GossipIdentity =
+            former.flatMap {
+                $0.machine == name.text ? GossipIdentity(secretKey: $0.vaultKey) : nil
+            }
+            ?? GossipIdentity.generate()
         let (secrets, entry) = try Self.authority(
             old, oldFolder: oldFolder, for: name, vaultKey.publicKey, at: now)
         var founder = try FoundingMachine(

@@ -1,8 +1,12 @@
+import BackupPlan
 package import Base
-import Daemon
+import Disk
 import Foundation
-import HostSystem
+package import HostSystem
 package import NodeConfiguration
+import PKI
+import Raft
+import Store
 
 /// A node's scheduled snapshots, named `NODE_CLUSTER_NUMBER_TIME.snapshot`. The number orders them,
 /// whatever the clock said. Files of other nodes and of earlier clusters are never deleted.
@@ -17,14 +21,22 @@ package struct BackupDirectory: Sendable {
 
     private let path: String
     private let settings: MachineConfiguration.Backup
+    private let dataDirectory: String
     private let series: String
 
     /// What a backup leaves free for the WAL and for Pods.
-    private static let reserveBytes: Int = 256 << 20
+    static let reserveBytes: Int = 256 << 20
 
     package init(_ configuration: MachineConfiguration, clusterID: String) {
         (path, settings) = (configuration.backupDirectory, configuration.backup)
+        dataDirectory = configuration.dataDirectory
         series = "\(configuration.name.text.prefix(180))_\(clusterID.prefix(8))"
+    }
+
+    /// That of the cluster that the node is in.
+    package init(_ configuration: MachineConfiguration) throws {
+        let identity: IdentityDirectory = .init(dataDirectory: configuration.dataDirectory)
+        self.init(configuration, clusterID: try identity.read().clusterID)
     }
 
     /// Of every node and cluster, the oldest of each first.
@@ -69,6 +81,38 @@ package struct BackupDirectory: Sendable {
             of: entries.map(\.bytes), countMax: settings.retention,
             bytesMax: settings.maxSizeMegabytes << 20)
         for entry in entries.prefix(surplus) { try Folder.remove(entry.path) }
+    }
+
+    func save(_ store: StoreCore, _ metadata: RaftSnapshotMetadata) throws {
+        let file: String = settings.passphraseFile
+        let passphrase: String? = file.isEmpty ? nil : try KeyEnvelope.Opener.passphrase(in: file)
+        try add(at: .now) { path in
+            try SnapshotArchive.write(store, metadata, to: path, passphrase: passphrase)
+            try verify(path)
+        }
+    }
+
+    /// Saves all that the node has on its disk, unless scheduled snapshots are off.
+    package func saveStoredState() throws {
+        guard settings.intervalMinutes > 0 else { return }
+        let state: StoredState = try StoredState.read(dataDirectory)
+        try save(state.store, state.metadata)
+    }
+
+    private func verify(_ path: String) throws {
+        try SnapshotReader(opening: path, KeyEnvelope.Opener(dataDirectory: dataDirectory)).verify()
+    }
+
+    /// That the newest snapshot does not open with the node's key, as after it has joined anew.
+    package var problem: HostProblem? {
+        do {
+            if let newest = try ownEntries().last { try verify(newest.path) }
+            return nil
+        } catch {
+            return HostProblem(
+                "the newest scheduled snapshot does not open on this node: \(error)",
+                fix: "systemctl restart podmesh; it saves another a minute later", isError: false)
+        }
     }
 
     /// Runs `backup.copyCommand` on the newest snapshot, and records that it is complete.

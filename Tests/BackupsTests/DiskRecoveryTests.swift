@@ -1,5 +1,5 @@
+import Backups
 import Base
-import ClusterAdmin
 import ClusterSetup
 import Disk
 import Foundation
@@ -51,6 +51,25 @@ import Testing
             if !isCut { break }
         }
         #expect(interruptions > 10)
+    }
+
+    @Test func `earlier snapshots open after a recovery, and doctor finds one that does not`()
+        throws
+    {
+        let folder = try formats.unpack("0.15.0")
+        let node = try node(in: folder)
+        let directory = try BackupDirectory(node)
+        try directory.saveStoredState()
+        try DiskRecovery(node).run(at: .now)
+        try FileTree.remove("\(node.dataDirectory)/old")
+        #expect(directory.problem == nil)
+
+        let identity = IdentityDirectory(dataDirectory: node.dataDirectory)
+        var rejoined = try identity.read()
+        rejoined.vaultKey.reverse()
+        try identity.write(rejoined)
+        #expect(directory.problem?.message.contains("does not open") == true)
+        withExtendedLifetime(folder) {}
     }
 
     @Test func `a node that never votes does not become the only member`() throws {

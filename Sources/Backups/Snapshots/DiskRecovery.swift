@@ -1,5 +1,5 @@
 package import Base
-import Daemon
+package import Daemon
 import Disk
 import Glibc
 package import HostSystem
@@ -24,6 +24,8 @@ package struct DiskRecovery {
         package let otherAddresses: [String]
         /// Such a node is its own quorum.
         package let isOnlyVoter: Bool
+        /// Which certificates Raft's links would accept, whatever this node's clock says.
+        package let trust: TrustUpdate
     }
 
     private let configuration: MachineConfiguration
@@ -49,7 +51,8 @@ package struct DiskRecovery {
                 $0[$1.resource, default: 0] += 1
             },
             otherNodes: others, otherAddresses: others.compactMap(state.address),
-            isOnlyVoter: state.metadata.membership.allVoters == [configuration.name])
+            isOnlyVoter: state.metadata.membership.allVoters == [configuration.name],
+            trust: TrustUpdate(IdentityBook(state.store.snapshot), savedGeneration: 0))
     }
 
     /// Waits for a daemon that is stopping.

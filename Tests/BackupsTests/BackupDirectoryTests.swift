@@ -1,13 +1,13 @@
+import BackupPlan
+import Backups
 import Base
-import Daemon
-import DaemonProcess
 import Glibc
 import HostSystem
 import NodeConfiguration
 import TestSupport
 import Testing
 
-@Suite struct BackupTests {
+@Suite struct BackupDirectoryTests {
     private let folder: DiskFolder
 
     init() throws { folder = try DiskFolder() }

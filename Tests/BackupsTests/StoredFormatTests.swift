@@ -1,5 +1,5 @@
+import Backups
 import Base
-import ClusterAdmin
 import ClusterSetup
 import ContainerRuntime
 import Disk

@@ -1,0 +1,82 @@
+package import Base
+package import Objects
+package import ReplicatedStorage
+
+/// One command, or one look. Each can be repeated, and cut off anywhere.
+package enum BackupAction: Sendable, Equatable {
+    /// Ends what an earlier run of the daemon has left. Responds with the hooks that it owes.
+    case cleanUp
+    /// A patch is a JSON merge patch. To create what exists, or delete what does not, succeeds.
+    case write(ObjectWrite)
+    case warn(StorageWarning)
+
+    /// Those on this node.
+    case listPods(namespace: String)
+    /// Keeps them for ``cleanUp``, until the machine reboots.
+    case oweHooks([BackupHook])
+    case runHook(BackupHook)
+
+    /// Shows that the repository responds, and removes its stale locks.
+    case open(mayCreate: Bool)
+    /// Without a PVC, the cluster's snapshot.
+    case save(BackupClaim?, BackupLabel)
+    case list
+    case prune(forgetting: [String])
+    case check(readsData: Bool)
+
+    /// Responds whether the volume has been written to.
+    case inspect(BackupClaim)
+    /// Replaces the volume's contents, as long as the ledger gives this node the restore.
+    case restore(BackupClaim, from: String)
+
+    /// These take as long as there is data, report progress, and can be cancelled.
+    package var usesRepository: Bool {
+        switch self {
+        case .open, .save, .list, .prune, .check, .restore: true
+        case .cleanUp, .write, .warn, .listPods, .oweHooks, .runHook, .inspect: false
+        }
+    }
+}
+
+package enum BackupResponse: Sendable {
+    case done
+    case hooks([BackupHook])
+    case pods([Pod])
+    /// With restic's short ID. A backup with a flaw is in the repository, but must not be used.
+    case saved(String, flaw: String?)
+    case backups([StoredBackup])
+    case hasData(Bool)
+}
+
+package typealias BackupResult = Result<BackupResponse, StorageError>
+
+package enum BackupInput: Sendable {
+    /// Arrives at least every few seconds, and before each result. Timers go by it.
+    case view(BackupView)
+    /// What restic has read and written so far.
+    case progress(Ticket, readBytes: Int64, writtenBytes: Int64)
+    case finished(Ticket, BackupResult)
+    /// The daemon is about to exit.
+    case stop
+}
+
+package enum BackupEffect: Sendable, Equatable {
+    /// Respond with `.finished`.
+    case perform(Ticket, BackupAction)
+    /// The action still finishes, perhaps with success.
+    case cancel(Ticket)
+    case log(String, isError: Bool)
+}
+
+/// What a node's daemon knows of the cluster.
+package struct BackupView: Sendable {
+    package var wall: WallTime = WallTime(seconds: 0)
+    /// The node has caught up with the cluster, and knows a leader.
+    package var isCurrent: Bool = false
+    package var alive: Set<String> = []
+    /// The coordinator of replicated storage.
+    package var storageNode: String?
+    package var objects: BackupObjects = BackupObjects()
+
+    package init() {}
+}

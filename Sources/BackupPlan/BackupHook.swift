@@ -1,0 +1,54 @@
+package import Base
+import JSON
+package import Objects
+package import ReplicatedStorage
+
+/// A command that a Pod wants run before or after its volumes are read, by Velero's annotations.
+package struct BackupHook: Sendable, Equatable, Codable {
+    package enum Phase: String, Sendable, Codable {
+        case pre, post
+    }
+
+    private static let timeoutMax: Span = .minutes(60)
+
+    package let phase: Phase
+    package let pod: String
+    package let containerID: String
+    package let command: [String]
+    package let timeout: Span
+    /// Whether its failure fails the backup.
+    let isRequired: Bool
+
+    /// Nil if the Pod has none, or its container does not run.
+    package init?(_ phase: Phase, of pod: Pod) throws(StorageError) {
+        let annotations: [String: String] = pod.metadata.annotations
+        // Velero's first annotations had no phase.
+        let prefixes: [String] = (["\(phase.rawValue)."] + (phase == .pre ? [""] : []))
+            .map { "\($0)hook.backup.velero.io/" }
+        guard let prefix = prefixes.first(where: { annotations[$0 + "command"]?.isEmpty == false })
+        else { return nil }
+        func invalid(_ field: String, _ rule: String) -> StorageError {
+            StorageError("the annotation \(prefix)\(field) of Pod \(pod.name) must \(rule)")
+        }
+        let text: String = annotations[prefix + "command"] ?? ""
+        let list: JSON? = try? JSON(parsing: Array(text.utf8))
+        command = text.hasBytePrefix("[") ? list.strings : [text]
+        guard !command.isEmpty, command.count == list?.array?.count ?? 1 else {
+            throw invalid("command", "be a program, or a JSON array of strings")
+        }
+        guard let timeout = try? GoDuration.parse(annotations[prefix + "timeout"] ?? "30s"),
+            timeout > .zero, timeout <= Self.timeoutMax
+        else { throw invalid("timeout", "be a duration of at most 1h") }
+        let name: String = annotations[prefix + "container"] ?? pod.containers.first?.name ?? ""
+        guard (pod.containers + pod.sidecars).contains(where: { $0.name == name }) else {
+            throw invalid("container", "name one of its containers")
+        }
+        let status: JSON? = pod.containerStatuses.first { $0["name"]?.string == name }
+        guard status?["state"]?["running"] != nil, let id = status?["containerID"]?.string else {
+            return nil
+        }
+        (self.phase, self.pod, self.timeout) = (phase, pod.name, timeout)
+        containerID = String(id.splitBytes(separator: "/").last ?? "")
+        isRequired = annotations[prefix + "on-error"] != "Continue"
+    }
+}

@@ -1,0 +1,104 @@
+import Base
+import JSON
+package import Objects
+package import ReplicatedStorage
+
+/// A PVC, as backups see it.
+package struct BackupClaim: Sendable, Equatable {
+    package enum Place: Sendable, Equatable {
+        case local(path: String, node: String)
+        case replicated(image: String)
+    }
+
+    /// `false` opts a PVC out.
+    package static let annotation: String = "podmesh.io/backup"
+    /// The short ID of the backup that a PVC was last filled from.
+    package static let restoredAnnotation: String = "podmesh.io/restored-from"
+
+    package let claim: VolumeClaim
+    /// Nil until the PVC and the volume name each other.
+    package let volume: PersistentVolume?
+
+    package init(_ claim: VolumeClaim, _ volume: PersistentVolume?) {
+        self.claim = claim
+        self.volume = volume?.claimUID == claim.uid ? volume : nil
+    }
+
+    /// Nil unless its volume is of one of podmesh's classes.
+    package var place: Place? {
+        guard let volume else { return nil }
+        if let image = volume.image { return .replicated(image: image) }
+        guard volume.metadata.annotations[LocalProvisioner.provisionedBy] == LocalProvisioner.name,
+            let path = volume.localPath, let node = volume.homeNode
+        else { return nil }
+        return .local(path: path, node: node)
+    }
+
+    var isEphemeral: Bool { claim.metadata.controller?.kind == "Pod" }
+
+    /// Why it is not backed up; nil if it is.
+    package var exclusion: String? {
+        if claim.metadata.annotations[Self.annotation] == "false" { return "it has opted out" }
+        if isEphemeral { return "it is ephemeral" }
+        if volume == nil { return "it is not bound" }
+        return place == nil ? "its class is neither local nor replicated" : nil
+    }
+
+    func warning(_ reason: String, _ message: String) -> StorageWarning {
+        .ofBackup(claim.key, uid: claim.uid, reason, message)
+    }
+}
+
+extension StorageWarning {
+    static func ofBackup(_ subject: ObjectKey, uid: String, _ reason: String, _ message: String)
+        -> StorageWarning
+    {
+        StorageWarning(
+            subject: subject, uid: uid, reason: reason, message: message,
+            component: "podmesh-backup")
+    }
+}
+
+/// The API objects that backups depend on.
+package struct BackupObjects: Sendable {
+    /// Nil while backups are off.
+    package var settings: ResticSettings?
+    package var ledger: BackupLedger?
+    package var nodes: [Node] = []
+    /// By UID.
+    package private(set) var claims: [String: BackupClaim] = [:]
+
+    package init() {}
+
+    package mutating func setClaims(_ all: [VolumeClaim], volumes: [PersistentVolume]) {
+        let named: [String: PersistentVolume] = Dictionary(volumes.map { ($0.name, $0) }) { $1 }
+        claims = Dictionary(all.map { ($0.uid, BackupClaim($0, named[$0.volumeName])) }) { $1 }
+    }
+
+    package var sortedClaims: [BackupClaim] {
+        claims.values.map { ($0.claim.title, $0) }.sorted { $0.0 < $1.0 }.map(\.1)
+    }
+
+    package func claim(of subject: BackupSubject) -> BackupClaim? {
+        switch subject {
+        case .claim(let uid), .restore(let uid): claims[uid]
+        case .repository, .cluster, .check, .prune: nil
+        }
+    }
+
+    /// Whether the PVC would be backed up, but for the limit on their number.
+    package func isCrowdedOut(_ target: BackupClaim) -> Bool {
+        target.exclusion == nil && ledger?[.claim(target.claim.uid)] == nil && ledger?.room == 0
+    }
+
+    package func node(named name: String) -> Node? { nodes.first { $0.name == name } }
+}
+
+extension Node {
+    /// Older nodes run no backups, and start Pods on a PVC that is being restored.
+    package var supportsBackups: Bool {
+        let version: [Int] = (metadata.annotations[Self.versionAnnotation] ?? "")
+            .splitBytes(separator: ".").compactMap { Int($0) }
+        return !version.lexicographicallyPrecedes([0, 16])
+    }
+}

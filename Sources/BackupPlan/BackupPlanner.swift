@@ -1,0 +1,200 @@
+import Base
+import JSON
+import Objects
+import ReplicatedStorage
+
+/// Decides from the ledger what one node does next.
+///
+/// A local PVC belongs to its node, a replicated one to the coordinator of replicated storage, and
+/// everything else to the first live node by name.
+struct BackupPlanner {
+    /// A new PVC holds little, and its Pod may not be ready for its hooks.
+    private static let firstDelay: Span = .minutes(60)
+
+    let node: String
+    let view: BackupView
+    let settings: ResticSettings
+    let ledger: BackupLedger
+
+    private var objects: BackupObjects { view.objects }
+
+    static func coordinator(_ view: BackupView) -> String? {
+        view.objects.nodes.lazy.filter { view.alive.contains($0.name) && $0.supportsBackups }
+            .map(\.name).min()
+    }
+
+    private var isCoordinator: Bool { Self.coordinator(view) == node }
+
+    private func owns(_ subject: BackupSubject) -> Bool {
+        switch (subject, objects.claim(of: subject)?.place) {
+        case (_, .local(_, let home)): home == node
+        case (_, .replicated): view.storageNode == node
+        case (.claim, nil), (.restore, nil): false
+        case (_, nil): isCoordinator
+        }
+    }
+
+    /// Whether a run for it makes sense, whoever does it. Half of a restore is never backed up.
+    func isWanted(_ subject: BackupSubject) -> Bool {
+        let claim: BackupClaim? = objects.claim(of: subject)
+        switch subject {
+        case .repository: return true
+        case .cluster, .check, .prune: return ledger.hasOpened(settings.repository)
+        case .claim:
+            guard let claim, claim.exclusion == nil, claim.claim.restoreHold == nil else {
+                return false
+            }
+            return ledger.hasOpened(settings.repository)
+        case .restore:
+            return claim?.claim.restoreHold != nil && claim?.claim.isBeingDeleted == false
+                && ledger[subject]?.lastSuccess == nil
+        }
+    }
+
+    /// Either way, so that a clock that was set back delays nothing.
+    private func distance(to time: WallTime) -> Span { max(view.wall - time, time - view.wall) }
+
+    private func isDue(_ subject: BackupSubject, _ record: BackupRecord) -> Bool {
+        if record.flags.contains(.requested) { return true }
+        if !record.error.isEmpty, let attempt = record.lastAttempt {
+            let isUrgent: Bool = subject.isRestore || subject == .repository
+            guard distance(to: attempt) >= (isUrgent ? .seconds(30) : .minutes(60)) else {
+                return false
+            }
+        }
+        let seconds: Int64 = 3_600 * Int64(settings[.intervalHours])
+        func isOfThisPeriod(_ time: WallTime) -> Bool {
+            time.seconds / seconds == view.wall.seconds / seconds
+        }
+        switch subject {
+        case .repository: return !ledger.hasOpened(settings.repository) || !record.error.isEmpty
+        case .restore: return true
+        case .check: return false
+        case .prune:
+            return !isOfThisPeriod(record.lastSuccess ?? record.createdAt)
+                || !record.error.isEmpty || !ledger.discarded.isEmpty
+        case .cluster, .claim:
+            if let last = record.lastSuccess {
+                return !isOfThisPeriod(last) || !record.error.isEmpty
+            }
+            let born: WallTime? = objects.claim(of: subject)?.claim.metadata.creationTimestamp
+            return born.map { distance(to: $0) >= Self.firstDelay } ?? true
+        }
+    }
+
+    /// What this node could begin now: restores first, then the backups that have waited longest.
+    var dueSubjects: [BackupSubject] {
+        let running: [BackupSubject] = ledger.records.filter(\.value.isRunning).map(\.key)
+        guard !running.contains(where: \.isExclusive) else { return [] }
+        let due: [(subject: BackupSubject, record: BackupRecord)] = ledger.sorted.filter {
+            !$1.isRunning && isDue($0, $1) && isWanted($0) && owns($0)
+                && (running.isEmpty || !$0.isExclusive)
+        }
+        let backups: [(WallTime, BackupSubject)] = due.filter(\.subject.isBackup)
+            .map { ($1.lastAttempt ?? WallTime(seconds: 0), $0) }
+        let subjects: [BackupSubject] = due.map(\.subject)
+        return subjects.filter { !$0.isBackup && !$0.isExclusive } + backups.sorted(by: <).map(\.1)
+            + subjects.filter(\.isExclusive)
+    }
+
+    func warning(_ subject: BackupSubject, _ message: String) -> BackupAction {
+        let reason: String = subject.isRestore ? "RestoreFailed" : "BackupFailed"
+        let own: ObjectKey = ObjectKey(.nodes, name: node)
+        return .warn(
+            objects.claim(of: subject)?.warning(reason, message)
+                ?? .ofBackup(own, uid: node, reason, message))
+    }
+
+    // MARK: Keeping the ledger true
+
+    /// Groups of writes. One that fails ends its group.
+    ///
+    /// - Parameter current: what this node is working on.
+    func chores(besides current: BackupSubject?) -> [[BackupAction]] {
+        let isCoordinator: Bool = isCoordinator
+        var changes: [(BackupSubject, BackupRecord?)] = []
+        var (warnings, restores): ([BackupAction], [[BackupAction]]) = ([], [])
+        for (subject, old) in ledger.sorted where subject != current {
+            var record: BackupRecord = old
+            if old.runner == node
+                || (isCoordinator && old.isRunning && !view.alive.contains(old.runner))
+            {
+                record.error = "the run on \(old.runner) was interrupted"
+                record.runner = ""
+                // Pods wait for it.
+                if subject.isRestore { record.flags.insert(.requested) }
+            } else if !isCoordinator || old.isRunning {
+                continue
+            } else if isObsolete(subject) {
+                changes.append((subject, nil))
+                continue
+            } else if subject.isRestore, let claim = objects.claim(of: subject) {
+                restores.append(restoreChores(claim, old))
+            } else if subject.isBackup || subject == .prune, old.error.isEmpty, isWanted(subject),
+                distance(to: old.lastSuccess ?? old.createdAt) > settings.interval * 2
+            {
+                record.error = "it is overdue; check that its node is up and runs podmesh 0.16"
+            }
+            guard record != old else { continue }
+            changes.append((subject, record))
+            warnings.append(warning(subject, record.error))
+        }
+        if isCoordinator { changes += missingRecords }
+        return (changes.isEmpty ? [] : [[.write(ledger.write(changes))] + warnings])
+            + restores.filter { !$0.isEmpty }
+    }
+
+    private func isObsolete(_ subject: BackupSubject) -> Bool {
+        let claim: BackupClaim? = objects.claim(of: subject)
+        switch subject {
+        case .claim: return claim == nil || claim?.exclusion != nil
+        case .restore: return claim?.claim.restoreHold == nil
+        case .repository, .cluster, .check, .prune: return false
+        }
+    }
+
+    private var missingRecords: [(BackupSubject, BackupRecord?)] {
+        let general: [(BackupSubject, String)] = [
+            (.repository, ""), (.cluster, BackupLabel.clusterTitle), (.check, "check"),
+            (.prune, "prune"),
+        ]
+        let claims: [(BackupSubject, String)] = objects.claims
+            .filter { ledger[.claim($0)] == nil && $1.exclusion == nil }
+            .map { (.claim($0), $1.claim.title) }.sorted(by: <)
+        return (general.filter { ledger[$0.0] == nil } + claims.prefix(ledger.room))
+            .map { ($0, BackupRecord($1, at: view.wall)) }
+    }
+
+    /// Finds a local PVC a node, and lets the Pods of a restored one start.
+    private func restoreChores(_ target: BackupClaim, _ record: BackupRecord) -> [BackupAction] {
+        let claim: VolumeClaim = target.claim
+        func annotate(_ annotations: JSON) -> BackupAction {
+            .write(claim.patch(["metadata": ["annotations": annotations]]))
+        }
+        guard let volume = target.volume else {
+            let selectedNode: String = "volume.kubernetes.io/selected-node"
+            guard !record.home.isEmpty, claim.metadata.annotations[selectedNode] == nil else {
+                return []
+            }
+            if objects.node(named: record.home) == nil {
+                return claim.restoreHold == .unplaced
+                    ? []
+                    : [annotate([RestoreHold.annotation: .string(RestoreHold.unplaced.rawValue)])]
+            }
+            return view.alive.contains(record.home)
+                ? [annotate([selectedNode: .string(record.home)])] : []
+        }
+        guard record.lastSuccess != nil else { return [] }
+        let attachment: ObjectKey = ObjectKey(
+            .volumeAttachments, name: VolumeAttachment.importName(ofVolume: volume.name))
+        let policy: [BackupAction] =
+            record.flags.contains(.retains) && volume.isReclaimed
+            ? [.write(volume.patch(["spec": ["persistentVolumeReclaimPolicy": "Retain"]]))] : []
+        // A volume that has survived was not restored.
+        let source: JSON = record.flags.contains(.keepsData) ? .null : .string(record.snapshot)
+        return policy + [
+            .write(.delete(attachment)),
+            annotate([RestoreHold.annotation: .null, BackupClaim.restoredAnnotation: source]),
+        ]
+    }
+}

@@ -1,0 +1,191 @@
+package import BackupPlan
+import Base
+import Ceph
+package import HostSystem
+import JSON
+package import NodeConfiguration
+package import Objects
+import ReplicatedStorage
+
+/// The commands `podmesh backup` in a running cluster. They write what is wanted into the ledger
+/// and watch the daemons do it, so they can be interrupted.
+package struct BackupAdministration: Sendable {
+    let api: StorageAPI
+    let configuration: MachineConfiguration
+    let say: @Sendable (String) -> Void
+
+    package init(_ configuration: MachineConfiguration, say: @escaping @Sendable (String) -> Void) {
+        (api, self.configuration, self.say) = (StorageAPI(configuration), configuration, say)
+    }
+
+    /// Only the settings while backups are off.
+    package func objects() async throws -> BackupObjects {
+        var objects: BackupObjects = BackupObjects()
+        objects.settings = ResticSettings(
+            ClusterSettings(try await api.get(ClusterSettings.key) ?? [:]))
+        guard objects.settings != nil else { return objects }
+        (objects.ledger, objects.nodes) = (try await api.ledger(), try await api.list())
+        objects.setClaims(try await api.list(), volumes: try await api.list())
+        return objects
+    }
+
+    /// Fails unless backups are set up.
+    package func backups(_ objects: BackupObjects) async throws -> [StoredBackup] {
+        var restic: ResticProcess = try await ResticProcess(objects.settings, api)
+        restic.cacheDirectory = BackupWorkspace.cache(of: configuration)
+        return try await restic.listPatiently().without(objects.ledger?.discarded ?? [])
+    }
+
+    /// For `podmesh doctor`: each PVC's last success, and the problems.
+    package func examine() async -> (notes: [String], problems: [HostProblem]) {
+        guard let objects = try? await objects(), let settings = objects.settings else {
+            return ([], [])
+        }
+        let report: BackupReport = BackupReport(objects)
+        var problems: [(message: String, fix: String)] = report.problems
+        if let problem = settings.problem { problems.append((problem, "correct it")) }
+        if let name = ResticProcess.missingPackage(for: ResticRepository(settings.repository)) {
+            problems.append(("\(name) is not installed", "apt install \(name)"))
+        }
+        let notes: [String] = report.rows.map {
+            "\($0.title): "
+                + ($0.isCovered ? "last backup \($0.lastSuccess?.rfc3339 ?? "never")" : $0.status)
+        }
+        return (notes, problems.map { HostProblem($0.message, fix: $0.fix, isError: false) })
+    }
+
+    /// Makes the write that `decide` derives from the newest ledger.
+    func change(_ decide: (BackupLedger) throws -> ObjectWrite) async throws {
+        for attempt in 1... {
+            guard let ledger = try await api.ledger() else { throw Self.notBegun }
+            do {
+                return try await api.perform(decide(ledger))
+            } catch let error as StorageError where error.isConflict && attempt < 50 {
+                try await Task.sleep(for: .milliseconds(20))
+            }
+        }
+    }
+
+    private static let notBegun: StorageError = StorageError(
+        "the daemons have not begun with backups; see \"podmesh doctor\"")
+
+    /// Waits until the ledger knows the subjects, and has a new repository opened.
+    private func prepare(for subjects: [BackupSubject], _ objects: BackupObjects) async throws {
+        let repository: String = try await ResticProcess(objects.settings, api).location
+        var ledger: BackupLedger?
+        try await poll(for: .seconds(30), or: Self.notBegun.description) {
+            ledger = try await api.ledger()
+            return (subjects + [.repository]).allSatisfy { ledger?[$0] != nil }
+        }
+        if ledger?.hasOpened(repository) != true { try await run([.repository], objects) }
+    }
+
+    /// - Parameter claim: nil for the cluster and all PVCs.
+    package func backUp(_ claim: ObjectKey?) async throws {
+        // A daemon that has just started is about to publish the setting.
+        if let own = configuration.clusterSettings[.resticRepository] {
+            try? await poll(for: .seconds(10), or: "") {
+                try await self.objects().settings?.repository == own
+            }
+        }
+        let objects: BackupObjects = try await objects()
+        var subjects: [BackupSubject] = claim == nil ? [.cluster] : []
+        for target in objects.sortedClaims where claim ?? target.claim.key == target.claim.key {
+            let held: String? = target.claim.restoreHold.map { _ in "it is being restored" }
+            let limit: String? = objects.isCrowdedOut(target) ? "there are too many PVCs" : nil
+            if let reason = held ?? limit ?? target.exclusion {
+                say("\(target.claim.title): not covered: \(reason)")
+            } else {
+                subjects.append(.claim(target.claim.uid))
+            }
+        }
+        try await prepare(for: subjects, objects)
+        guard !subjects.isEmpty else {
+            throw StorageError("there is no such PVC to back up; see \"podmesh backup list\"")
+        }
+        try await run(subjects, objects)
+    }
+
+    package func check(readsData: Bool) async throws {
+        let objects: BackupObjects = try await objects()
+        try await prepare(for: [.check], objects)
+        try await run([.check], objects, flags: readsData ? [.readsData] : [])
+    }
+
+    /// Has the next pruning remove the backups of deleted PVCs, or those of another cluster.
+    package func forget(_ claim: ObjectKey?, series: String?, confirm: () throws -> Void)
+        async throws
+    {
+        let objects: BackupObjects = try await objects()
+        let chosen: [StoredBackup] = try await backups(objects)
+            .forgettable(of: claim, series: series, objects)
+        let titles: [String] = Set(chosen.map(\.label.title)).sorted()
+        say("This deletes \(chosen.count) backups for good, of \(titles.joined(separator: ", ")).")
+        try confirm()
+        try await change { $0.write([], discarding: chosen.map(\.shortID)) }
+        try await run([.prune], objects)
+    }
+
+    /// Asks for a run of each, and reports them as they end.
+    private func run(
+        _ subjects: [BackupSubject], _ objects: BackupObjects, flags: Set<BackupRecord.Flag> = []
+    ) async throws {
+        try await change { ledger in
+            ledger.write(
+                subjects.map { subject in
+                    var record: BackupRecord? = ledger[subject]
+                    record?.flags.formUnion(flags.union([.requested]))
+                    return (subject, record)
+                })
+        }
+        var (waiting, failureCount): ([BackupSubject], Int) = (subjects, 0)
+        let start: Instant = .now
+        var idleSince: Instant = start
+        var said: Set<String> = []
+        while !waiting.isEmpty {
+            try await Task.sleep(for: .milliseconds(Instant.now - start < .seconds(5) ? 50 : 250))
+            guard let ledger = try await api.ledger() else { throw Self.notBegun }
+            let running: [BackupRecord] = ledger.sorted.map(\.record).filter(\.isRunning)
+            if !running.isEmpty { idleSince = .now }
+            for line in running.map({ "\($0.name): running on \($0.runner)" })
+            where said.insert(line).inserted {
+                say(line)
+            }
+            waiting.removeAll { subject in
+                guard let record = ledger[subject] else { return true }
+                let isOver: Bool = !record.isRunning && !record.flags.contains(.requested)
+                guard isOver || Instant.now - idleSince > .seconds(30) else { return false }
+                let error: String =
+                    isOver ? record.error : "no node has begun it; it runs when its node is up"
+                say("\(record.name): \(error.isEmpty ? "done" : "failed: \(error)")")
+                if !error.isEmpty { failureCount += 1 }
+                return true
+            }
+        }
+        if failureCount > 0 { throw StorageError("\(failureCount) of \(subjects.count) failed") }
+    }
+}
+
+extension BackupRecord {
+    /// The repository has no title until it is opened.
+    fileprivate var name: String { title.isEmpty ? "repository" : title }
+}
+
+extension ResticProcess {
+    /// For a command, which would otherwise wait for ever on a repository that does not respond.
+    package func listPatiently() async throws -> [StoredBackup] {
+        var restic: ResticProcess = self
+        let deadline: Instant = .now + .minutes(5)
+        restic.supervisor = { _, _ in
+            guard deadline < .now else { return }
+            throw StorageError("the repository has not listed its backups within five minutes")
+        }
+        return try await onThreadOfItsOwn { [restic] in try restic.list() }
+    }
+
+    /// For a machine without a cluster.
+    package init(_ location: String, credentialsIn directory: String) throws {
+        try self.init(
+            location, credentials: ResticCredentials.data(inDirectory: directory), in: directory)
+    }
+}

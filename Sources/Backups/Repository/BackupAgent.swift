@@ -1,0 +1,167 @@
+import APIResources
+import BackupPlan
+import Base
+package import Ceph
+import HostSystem
+import JSON
+import Logging
+import NIOConcurrencyHelpers
+package import NodeConfiguration
+package import NodeMetrics
+import Objects
+import ReplicatedStorage
+import Store
+
+/// Runs a daemon's ``BackupCore``: it gives it the daemon's view, and performs its effects.
+package actor BackupAgent {
+    /// What the thread that waits for restic and the agent tell each other.
+    private struct Traffic: Sendable {
+        var read: Int64 = 0
+        var written: Int64 = 0
+        var isCancelled: Bool = false
+    }
+
+    private static let resources: [Resource] = [
+        .nodes, .persistentVolumeClaims, .persistentVolumes,
+    ]
+
+    private let configuration: MachineConfiguration
+    private let host: BackupHost
+    private var core: BackupCore
+    private var view: BackupView = BackupView()
+    private var revision: Revision?
+    private var versions: (ledger: Revision?, objects: [Revision]) = (nil, [])
+    private var running: [Ticket: NIOLockedValueBox<Traffic>] = [:]
+
+    package init(_ configuration: MachineConfiguration, _ host: BackupHost) {
+        (self.configuration, self.host) = (configuration, host)
+        core = BackupCore(node: configuration.name.text)
+    }
+
+    /// Commands wait for changes of the ledger, so only those are looked for often.
+    package func run() async {
+        var due: Instant = .zero
+        while !Task.isCancelled {
+            let isOn: Bool = view.objects.settings != nil
+            let ledger: Revision? =
+                isOn ? await host.observe([])[BackupLedger.key]?.modRevision : nil
+            if due <= .now || ledger != versions.ledger {
+                await refresh()
+                due = .now + .seconds(core.hasWork ? 1 : 5)
+            }
+            try? await Task.sleep(for: .milliseconds(isOn ? 200 : 5_000))
+        }
+    }
+
+    /// Stops restic, and gives post hooks and unmounts a moment.
+    package func shutDown() async {
+        step(.stop)
+        let deadline: Instant = .now + .seconds(10)
+        while !running.isEmpty, Instant.now < deadline {
+            try? await Task.sleep(for: .milliseconds(20))
+        }
+    }
+
+    private func refresh() async {
+        let daemon: DaemonView = await host.observe(view.objects.nodes.map(\.name))
+        // Another refresh may have overtaken this one.
+        guard revision ?? daemon.snapshot.revision <= daemon.snapshot.revision else { return }
+        if daemon.isCurrent, exchange(&revision, with: daemon.snapshot.revision) != revision {
+            let known: [String] = view.objects.nodes.map(\.name)
+            readObjects(daemon)
+            // Who is alive was asked for the nodes before the change.
+            guard known == view.objects.nodes.map(\.name) else { return await refresh() }
+        }
+        (view.wall, view.alive) = (.now, daemon.alive)
+        view.isCurrent = daemon.isCurrent && daemon.hasLeader
+        if view.objects.settings != nil {
+            view.storageNode = daemon.cluster?.coordinator(among: view.alive)
+        }
+        step(.view(view))
+        for (ticket, traffic) in running {
+            let counts: Traffic = traffic.withLockedValue { $0 }
+            step(.progress(ticket, readBytes: counts.read, writtenBytes: counts.written))
+        }
+    }
+
+    private func readObjects(_ daemon: DaemonView) {
+        view.objects.settings = ResticSettings(
+            ClusterSettings(daemon[ClusterSettings.key]?.json ?? [:]))
+        guard view.objects.settings != nil else {
+            versions = (nil, [])
+            return
+        }
+        let ledger: Document? = daemon[BackupLedger.key]
+        if exchange(&versions.ledger, with: ledger?.modRevision) != versions.ledger || ledger == nil
+        {
+            view.objects.ledger = ledger?.object.map(BackupLedger.init)
+        }
+        let newest: [Revision] = Self.resources.flatMap(daemon.snapshot.documents).map(
+            \.modRevision)
+        guard exchange(&versions.objects, with: newest) != newest else { return }
+        view.objects.readClaims(daemon.snapshot)
+    }
+
+    private func step(_ input: BackupInput) {
+        var out: Outbox<BackupEffect> = Outbox()
+        core.step(input, at: .now, into: &out)
+        for effect in out.take() {
+            switch effect {
+            case .perform(let ticket, let action): start(ticket, action)
+            case .cancel(let ticket): running[ticket]?.withLockedValue { $0.isCancelled = true }
+            case .log(let text, let isError):
+                host.logger.log(level: isError ? .warning : .info, "\(text)")
+            }
+        }
+    }
+
+    private func start(_ ticket: Ticket, _ action: BackupAction) {
+        let traffic: NIOLockedValueBox<Traffic> = NIOLockedValueBox(Traffic())
+        running[ticket] = traffic
+        let runner: BackupRunner = BackupRunner(
+            configuration: configuration, host: host, settings: core.settings
+        ) { read, written in
+            try traffic.withLockedValue {
+                ($0.read, $0.written) = (read, written)
+                if $0.isCancelled { throw StorageError("it was cancelled") }
+            }
+        }
+        Task {
+            let result: BackupResult
+            do {
+                result = .success(try await runner.perform(action))
+            } catch {
+                result = .failure(StorageError(error))
+            }
+            await refresh()
+            running[ticket] = nil
+            step(.finished(ticket, result))
+        }
+    }
+
+    package static func addMetrics(_ daemon: DaemonView, to text: inout MetricsText) {
+        guard let ledger = daemon[BackupLedger.key].map({ BackupLedger(configMap: $0.json) }) else {
+            return
+        }
+        let backups: [(MetricsText.Labels, BackupRecord)] = ledger.sorted.filter(\.subject.isBackup)
+            .map { subject, record in
+                let parts: [String] = record.title.splitBytes(separator: "/").map(String.init)
+                let pvc: [String] = subject == .cluster || parts.count != 2 ? ["", ""] : parts
+                return ([("namespace", pvc[0]), ("persistentvolumeclaim", pvc[1])], record)
+            }
+        text.add(
+            .gauge, "podmesh_restic_last_success_timestamp_seconds",
+            "When the last good backup of a PVC, or without one of the cluster, began.",
+            backups.map { ($0, "\($1.lastSuccess?.seconds ?? 0)") })
+        text.add(
+            .gauge, "podmesh_restic_failing", "1 if its last backup failed, or is overdue.",
+            backups.map { ($0, $1.error.isEmpty ? "0" : "1") })
+    }
+}
+
+extension BackupObjects {
+    mutating func readClaims(_ snapshot: Snapshot) {
+        nodes = snapshot.all()
+        setClaims(snapshot.all(), volumes: snapshot.all())
+    }
+}

@@ -1,0 +1,148 @@
+import Base
+import Glibc
+import HostSystem
+package import Objects
+import ReplicatedStorage
+
+/// Starts restic for one repository. Its credentials go by the environment and by files in memory.
+package struct ResticProcess: Sendable {
+    struct Outcome {
+        let exitCode: Int32
+        let output: [UInt8]
+        let errors: String
+    }
+
+    /// Gets the bytes that restic has read and written, ten times a second. It throws to stop it.
+    package typealias Supervisor = @Sendable (_ read: Int64, _ written: Int64) throws -> Void
+
+    private static let outputBytesMax: Int = 64 << 20
+    private static let inherited: [String] = [
+        "PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy",
+    ]
+
+    package let location: String
+    package let kind: ResticRepository
+    let credentials: ResticCredentials
+    /// Nil for none.
+    package var cacheDirectory: String?
+    /// With a limit, it runs in the ``BackupWorkspace``'s cgroup, and at the lowest priority.
+    package var memoryMegabytes: Int?
+    package var supervisor: Supervisor = { _, _ in }
+
+    /// - Parameter origin: where the credentials are from, for errors.
+    package init(_ location: String, credentials: [String: [UInt8]], in origin: String) throws {
+        guard let kind = ResticRepository(location) else {
+            throw StorageError("the repository \(ResticRepository.rule)")
+        }
+        (self.location, self.kind) = (location, kind)
+        self.credentials = try ResticCredentials(credentials, in: origin, for: kind)
+        if let missing = Self.missingPackage(for: kind) {
+            throw StorageError("\(missing) is not installed; run \"apt install \(missing)\"")
+        }
+    }
+
+    package static func missingPackage(for kind: ResticRepository?) -> String? {
+        if Programs.path(of: "restic") == nil { return "restic" }
+        guard case .sftp = kind, Programs.path(of: "ssh") == nil else { return nil }
+        return "openssh-client"
+    }
+
+    /// Blocks until restic has ended.
+    ///
+    /// - Parameters:
+    ///   - input: a path, as is `output`. Without that, the output is returned.
+    ///   - directory: its working directory.
+    func run(
+        _ words: [String], input: String = "/dev/null", output: String? = nil,
+        in directory: String = "/"
+    ) throws -> Outcome {
+        let (kept, errors): (MemoryFile, MemoryFile) = (try MemoryFile(), try MemoryFile())
+        let secrets: [MemoryFile?] = try ["ssh-privatekey", "known_hosts", "ca.crt"]
+            .map(credentials.file)
+        let standard: [File] = [
+            try File(opening: input, O_RDONLY), try File(opening: output ?? kept.path, O_WRONLY),
+            try File(opening: errors.path, O_WRONLY),
+        ]
+        let entry: String = try memoryMegabytes.map(BackupWorkspace.confinement) ?? "exec"
+        defer {
+            if memoryMegabytes != nil { BackupWorkspace.removeCgroups() }
+            withExtendedLifetime((kept, errors, secrets, standard)) {}
+        }
+        let script: String = "cd \"$0\"; \(entry) restic \"$@\""
+        let process: Int32 = try Spawn(
+            program: "/bin/sh",
+            arguments: ["sh", "-ec", script, directory] + options(secrets.map { $0?.path }) + words,
+            environment: environment
+        ).start(standard: standard.map(\.descriptor))
+        let status: Int32 = try wait(for: process)
+        guard status & 0x7F == 0 else {
+            throw StorageError(
+                "restic was killed by signal \(status & 0x7F); if it lacks memory, raise "
+                    + "restic.memoryMegabytes")
+        }
+        if output != nil { try standard[1].sync() }
+        let texts: [[UInt8]] = try [kept, errors].map {
+            try File(opening: $0.path, O_RDONLY).read(countMax: Self.outputBytesMax)
+        }
+        guard texts.allSatisfy({ $0.count < Self.outputBytesMax }) else {
+            throw StorageError("restic has printed over 64 MiB")
+        }
+        return Outcome(
+            exitCode: status >> 8, output: texts[0],
+            errors: String(decoding: texts[1], as: UTF8.self))
+    }
+
+    private func options(_ paths: [String?]) -> [String] {
+        var words: [String] = cacheDirectory.map { ["--cache-dir", $0] } ?? ["--no-cache"]
+        if let authority = paths[2] { words += ["--cacert", authority] }
+        if case .sftp(let destination) = kind, let key = paths[0], let hosts = paths[1] {
+            let settings: [String] = [
+                "IdentityFile=\(key)", "IdentitiesOnly=yes", "UserKnownHostsFile=\(hosts)",
+                "StrictHostKeyChecking=yes", "UpdateHostKeys=no", "BatchMode=yes",
+                "ConnectTimeout=30", "ServerAliveInterval=30",
+            ]
+            let ssh: String = settings.reduce("ssh -F /dev/null") { "\($0) -o \($1)" }
+            words += ["--option", "sftp.command=\(ssh) \(destination) -s sftp"]
+        }
+        return words
+    }
+
+    private var environment: [String] {
+        let own: [String] = Self.inherited.compactMap { name in
+            getenv(name).map { "\(name)=\(String(cString: $0))" }
+        }
+        // Go collects garbage harder as it nears this.
+        let limit: [String] = memoryMegabytes.map { ["GOMEMLIMIT=\($0 * 3 / 4)MiB"] } ?? []
+        return own + limit + ["RESTIC_REPOSITORY=\(location)"] + credentials.environment
+    }
+
+    /// Returns its wait status.
+    private func wait(for process: Int32) throws -> Int32 {
+        var status: Int32 = 0
+        var stop: (cause: any Error, deadline: Instant)?
+        var turns: Int = 0
+        while waitpid(process, &status, WNOHANG) == 0 {
+            usleep(20_000)
+            turns += 1
+            if let stop {
+                if stop.deadline < .now { kill(-process, SIGKILL) }
+            } else if turns % 5 == 0 {
+                let lines: String = (try? SystemFile.text(of: "/proc/\(process)/io")) ?? ""
+                let counts: [Int64] = lines.split(whereSeparator: \.isWhitespace)
+                    .compactMap { Int64($0) }
+                guard counts.count > 1 else { continue }
+                do {
+                    try supervisor(counts[0], counts[1])
+                } catch {
+                    // It removes its lock.
+                    kill(process, SIGINT)
+                    stop = (error, .now + .seconds(5))
+                }
+            }
+        }
+        // With it goes an ssh that has outlived it.
+        kill(-process, SIGKILL)
+        if let stop, status != 0 { throw stop.cause }
+        return status
+    }
+}

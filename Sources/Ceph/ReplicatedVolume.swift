@@ -1,0 +1,151 @@
+import Base
+import HostSystem
+import JSON
+package import NodeConfiguration
+import Objects
+import ReplicatedStorage
+
+/// A replicated volume that this node reads or fills without a Pod. Bodies get the path of its
+/// mounted file system, or of its device if it is a block volume.
+package struct ReplicatedVolume: Sendable {
+    /// On the VolumeAttachment of an import that has begun to write, and may be repeated.
+    private static let begunAnnotation: String = "podmesh.io/import-begun"
+
+    private let client: CephClient
+    private let name: String
+    private let image: String
+    private let isBlock: Bool
+
+    /// - Parameter name: of its PersistentVolume.
+    package init(_ configuration: MachineConfiguration, name: String, image: String, isBlock: Bool)
+    {
+        client = CephClient(configuration)
+        (self.name, self.image, self.isBlock) = (name, image, isBlock)
+    }
+
+    /// That of the VolumeAttachment that keeps Pods away until the volume is filled.
+    var importKey: ObjectKey {
+        ObjectKey(.volumeAttachments, name: VolumeAttachment.importName(ofVolume: name))
+    }
+
+    private func importAttachment() async throws -> VolumeAttachment? {
+        try await client.api.get(importKey).map(VolumeAttachment.init)
+    }
+
+    /// Whether an import has written to it, and not ended.
+    package func isHalfFilled() async throws -> Bool {
+        try await importAttachment()?.metadata.annotations[Self.begunAnnotation] != nil
+    }
+
+    package func hasData() async throws -> Bool {
+        guard try await client.exists(image), try await !isHalfFilled() else { return false }
+        return try await !client.isNew(image)
+    }
+
+    private func lease(_ image: String) async throws -> ImageLease {
+        // The daemon may be releasing what an interrupted command has left.
+        for _ in 0..<20 {
+            if let lease = try ImageLease(image, client: client) { return lease }
+            try await Task.sleep(for: .milliseconds(500))
+        }
+        throw StorageError("a backup, export or import of the PVC is running; wait for it")
+    }
+
+    /// Through a clone, because ext4 must replay its journal. Removes what an interrupted run left.
+    package func withSnapshot(_ body: (String) async throws -> Void) async throws {
+        let lease: ImageLease = try await lease(PoolContents.clone(of: image))
+        let (clone, snapshot): (String, String) = (
+            lease.device.image, "\(image)@\(PoolContents.exportSnapshot)"
+        )
+        func removeClone() async throws {
+            try await client.remove(clone)
+            _ = try? await client.perform(.removeExportSnapshot(of: image))
+        }
+        try await lease.unmap()
+        try await removeClone()
+        do {
+            try await client.rbd(["snap", "create", snapshot])
+            try await client.rbd(["clone", snapshot, clone])
+            let device: String = try await lease.device.map()
+            try Folder.make(lease.directory)
+            if !isBlock, try await !client.isNew(clone) {
+                try await execute(["mount", "-t", "ext4", "-o", "ro", device, lease.directory])
+            }
+            try await body(isBlock ? device : lease.directory)
+            // Fails if the clone was taken for an interrupted export's, and swept.
+            _ = try await client.size(of: clone)
+        } catch {
+            try? await lease.release()
+            try? await removeClone()
+            throw error
+        }
+        try await lease.release()
+        try await removeClone()
+    }
+
+    /// Formats the volume, and has `body` write it. The VolumeAttachment stays for the caller to
+    /// delete, also after a failure, so that no Pod starts on half of the data.
+    ///
+    /// - Parameter confirm: throws if the volume must not be written. It is called before the
+    ///   volume is taken from another node's import, and again once this node holds it.
+    package func fill(
+        confirm: (_ isAttached: Bool) async throws -> Void, _ body: (String) async throws -> Void
+    ) async throws {
+        let attachment: VolumeAttachment = try await attach(confirm)
+        let lease: ImageLease = try await lease(image)
+        try lease.note(attachmentUID: attachment.uid)
+        let target: AttachedVolume = AttachedVolume(
+            device: lease.device, attachment: importKey, attachmentUID: attachment.uid,
+            directory: isBlock ? nil : lease.directory)
+        do {
+            try Folder.make(lease.directory)
+            try await target.close()
+            try await target.open(isFormatting: true)
+            try await body(isBlock ? target.device.requirePath() : lease.directory)
+        } catch {
+            try? await target.close()
+            try? await lease.release()
+            throw error
+        }
+        try await target.close()
+        try await lease.release()
+    }
+
+    private func attach(_ confirm: (Bool) async throws -> Void) async throws -> VolumeAttachment {
+        var attachment: VolumeAttachment = VolumeAttachment(
+            driver: StorageCluster.driver, handle: image, persistentVolume: name,
+            node: client.files.node)
+        attachment.metadata.json["name"] = .string(importKey.name)
+        let begun: JSON = [Self.begunAnnotation: "true"]
+        let earlier: VolumeAttachment? = try await importAttachment()
+        let isResumed: Bool = earlier?.metadata.annotations[Self.begunAnnotation] != nil
+        try await confirm(false)
+        if isResumed { attachment.metadata.json["annotations"] = begun }
+        if let earlier, earlier.nodeName != client.files.node {
+            // This blocklists that node's client.
+            try await client.api.perform(.delete(importKey, uid: earlier.uid))
+            try await poll(for: .minutes(4), or: "\(earlier.nodeName) still has the volume") {
+                try await importAttachment()?.uid != earlier.uid
+            }
+        }
+        try await client.api.perform(.create(.volumeAttachments, attachment.json))
+        do {
+            try await poll(for: .seconds(30), or: "the volume is still attached elsewhere") {
+                attachment = try await importAttachment() ?? VolumeAttachment([:])
+                return attachment.isAttached && attachment.nodeName == client.files.node
+            }
+            // The coordinator creates one that was lost.
+            try await poll(
+                for: .minutes(2), or: "the PVC has no image; see \"kubectl describe pvc\""
+            ) {
+                try await client.exists(image)
+            }
+            try await confirm(true)
+        } catch  where !isResumed && attachment.nodeName == client.files.node {
+            try await client.api.perform(.delete(importKey, uid: attachment.uid))
+            throw error
+        }
+        try await client.api.perform(.patch(importKey, ["metadata": ["annotations": begun]]))
+        return attachment
+    }
+}

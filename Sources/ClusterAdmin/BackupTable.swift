@@ -1,0 +1,43 @@
+package import BackupPlan
+import Base
+import JSON
+
+/// The output of `podmesh backup list`.
+package enum BackupTable {
+    /// - Parameter objects: nil on a machine without a cluster.
+    package static func text(
+        _ backups: [StoredBackup], _ objects: BackupObjects?, of title: String?, as form: OutputForm
+    ) -> String {
+        let shown: [StoredBackup] = backups.filter { title ?? $0.label.title == $0.label.title }
+            .sorted { ($0.label.title, $0.time) < ($1.label.title, $1.time) }
+        let rows: [BackupReport.Row] = (objects.map { BackupReport($0).rows } ?? [])
+            .filter { title ?? $0.title == $0.title }
+        let stored: [[String]] = shown.map {
+            [$0.label.title, $0.time.rfc3339, $0.label.consistency, $0.shortID, $0.label.series]
+        }
+        let states: [[String]] = rows.map { [$0.title, $0.lastSuccess?.rfc3339 ?? "-", $0.status] }
+        guard form == .json else {
+            return
+                ([table(["NAME", "TIME", "CONSISTENCY", "ID", "SERIES"], stored)]
+                + (objects == nil ? [] : [table(["NAME", "LAST SUCCESS", "STATUS"], states)]))
+                .joined(separator: "\n\n")
+        }
+        return ClusterAdministration.indented([
+            "backups": list(["name", "time", "consistency", "id", "series"], stored),
+            "status": list(["name", "lastSuccess", "status"], states),
+        ])
+    }
+
+    private static func table(_ header: [String], _ rows: [[String]]) -> String {
+        var table: TextTable = TextTable(header)
+        for row in rows { table.append(row) }
+        return table.text
+    }
+
+    private static func list(_ fields: [String], _ rows: [[String]]) -> JSON {
+        .array(
+            rows.map { row in
+                .object(JSONObject(zip(fields, row).map { ($0, $1 == "-" ? .null : .string($1)) }))
+            })
+    }
+}

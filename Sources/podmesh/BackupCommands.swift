@@ -1,0 +1,217 @@
+import ArgumentParser
+import BackupPlan
+import Backups
+import Base
+import ClusterAdmin
+import NodeConfiguration
+import NodeSetup
+import Objects
+
+struct BackupCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "backup",
+        abstract: "Back up the cluster and its PVCs to a restic repository, and restore them.",
+        discussion: "Set restic.repository to turn backups on; see docs/guides/backup.md.",
+        subcommands: [Now.self, List.self, Check.self, Restore.self, Forget.self])
+
+    /// The node whose daemon is asked.
+    struct Machine: ParsableArguments {
+        @OptionGroup var machine: ConfigurationOption
+
+        func administration() throws -> BackupAdministration {
+            try requireRoot()
+            return BackupAdministration(try machine.read()) { remark("\($0)\n") }
+        }
+    }
+
+    struct Claim: ParsableArguments {
+        @Option(help: "The name of a PVC.")
+        var pvc: String?
+
+        @Option(name: .shortAndLong, help: "The namespace of the PVC.")
+        var namespace: String = "default"
+
+        var key: ObjectKey? {
+            pvc.map { ObjectKey(.persistentVolumeClaims, namespace: namespace, name: $0) }
+        }
+
+        func validate() throws {
+            guard [pvc ?? "a", namespace].allSatisfy({ DNSName.isSubdomain($0) }) else {
+                throw ValidationError("invalid PVC name or namespace; see \"kubectl get pvc -A\"")
+            }
+        }
+    }
+
+    /// For a machine without a cluster.
+    struct Repository: ParsableArguments {
+        @Option(help: "The repository, as in restic.repository, on a machine without a cluster.")
+        var repository: String?
+
+        @Option(
+            help: "With --repository: the directory of files that its Secret was made from.",
+            completion: .directory)
+        var credentials: String?
+
+        func validate() throws {
+            guard (repository == nil) == (credentials == nil) else {
+                throw ValidationError("give both --repository and --credentials")
+            }
+        }
+
+        func restic() throws -> ResticProcess? {
+            guard let repository, let credentials else { return nil }
+            return try ResticProcess(repository, credentialsIn: credentials)
+        }
+    }
+
+    struct Now: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Back up the cluster and all PVCs, or one PVC, and wait for the result.")
+
+        @OptionGroup var machine: Machine
+        @OptionGroup var claim: Claim
+
+        func run() async throws { try await machine.administration().backUp(claim.key) }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the backups in the repository, and the state of each PVC.")
+
+        @OptionGroup var machine: Machine
+        @OptionGroup var claim: Claim
+        @OptionGroup var source: Repository
+
+        @Option(name: .shortAndLong, help: "The output format.")
+        var output: OutputForm = .table
+
+        func run() async throws {
+            let title: String? = claim.pvc.map { "\(claim.namespace)/\($0)" }
+            if let restic = try source.restic() {
+                return print(
+                    BackupTable.text(try await restic.listPatiently(), nil, of: title, as: output))
+            }
+            let administration: BackupAdministration = try machine.administration()
+            let objects: BackupObjects = try await administration.objects()
+            let backups: [StoredBackup] = try await administration.backups(objects)
+            print(BackupTable.text(backups, objects, of: title, as: output))
+        }
+    }
+
+    struct Check: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Check the repository for damage. Backups wait meanwhile.")
+
+        @OptionGroup var machine: Machine
+
+        @Flag(help: "Also download and verify all data.")
+        var readData: Bool = false
+
+        func run() async throws { try await machine.administration().check(readsData: readData) }
+    }
+
+    struct Restore: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Restore a PVC, or the whole cluster on a new machine.",
+            discussion: "It says what it will overwrite, and asks. If it is interrupted, repeat it."
+        )
+
+        @OptionGroup var machine: Machine
+        @OptionGroup var claim: Claim
+
+        @Option(name: .customLong("as"), help: "With --pvc: restore into a PVC of this name.")
+        var copyName: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "Use the newest backup until this time, such as 2026-03-01T12:00:00Z, or until the "
+                    + "end of this day in UTC.", valueName: "time"))
+        var at: String?
+
+        @Flag(help: "Make this machine the first node of the cluster in --repository.")
+        var cluster: Bool = false
+
+        @OptionGroup var source: Repository
+
+        @Option(help: "With --cluster: which one, if \"podmesh backup list\" shows several.")
+        var series: String?
+
+        @Option(help: "With --cluster: the node's name. (default: the host name)")
+        var name: String?
+
+        @Option(
+            help: "With --cluster: the node's IPv4 address. (default: that of the default route)")
+        var address: String?
+
+        @Flag(help: "Do not ask for confirmation.")
+        var yes: Bool = false
+
+        private var limit: WallTime? {
+            at.flatMap { WallTime(rfc3339: $0) ?? WallTime(rfc3339: "\($0)T23:59:59Z") }
+        }
+
+        func validate() throws {
+            let ofCluster: [String?] = [source.repository, series, name, address]
+            guard
+                cluster
+                    ? claim.pvc == nil && copyName == nil && source.repository != nil
+                    : claim.pvc != nil && ofCluster.allSatisfy({ $0 == nil })
+            else {
+                throw ValidationError(
+                    "give either --pvc, or --cluster with --repository and --credentials")
+            }
+            guard at == nil || limit != nil else {
+                throw ValidationError("--at must be like 2026-03-01T12:00:00Z or 2026-03-01")
+            }
+            guard DNSName.isSubdomain(copyName ?? "a") else {
+                throw ValidationError("--as must be a valid name for a PVC")
+            }
+        }
+
+        func run() async throws {
+            func ask() throws { if !yes { try confirm() } }
+            if let key = claim.key {
+                return try await machine.administration()
+                    .restore(key, as: copyName, until: limit, confirm: ask)
+            }
+            try requireRoot()
+            guard let restic = try source.restic() else { return }
+            let say: @Sendable (String) -> Void = { remark("\($0)\n") }
+            let join: String = try await NodeUp(
+                defaults: NodeDefaults(name: name, address: address), token: nil, say: say
+            )
+            .restore(
+                ClusterRestore(from: restic, series: series, until: limit, say: say), confirm: ask)
+            remark(
+                "Pods wait until their PVCs are restored; \"podmesh doctor\" says what each needs. "
+                    + "To add the other machines, run this on them:\n\n")
+            print("    \(join)")
+        }
+    }
+
+    struct Forget: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Delete the backups of a deleted PVC, or those of an earlier cluster.")
+
+        @OptionGroup var machine: Machine
+        @OptionGroup var claim: Claim
+
+        @Option(help: "The series of the other cluster, as \"podmesh backup list\" shows it.")
+        var series: String?
+
+        @Flag(help: "Do not ask for confirmation.")
+        var yes: Bool = false
+
+        func validate() throws {
+            guard claim.pvc != nil || series != nil else {
+                throw ValidationError("give --pvc, --series or both")
+            }
+        }
+
+        func run() async throws {
+            try await machine.administration().forget(claim.key, series: series) {
+                if !yes { try confirm() }
+            }
+        }
+    }
+}

@@ -1,0 +1,130 @@
+import BackupPlan
+import Base
+import JSON
+import Objects
+import ReplicatedStorage
+import Testing
+
+@Suite struct RestoreTests {
+    private var world = BackupWorld()
+
+    init() {
+        world.addClaim("files", on: "b")
+        world.addClaim("photos", on: "c")
+        world.addClaim("db", on: nil)
+        world.addClaim("cache", on: "a", annotations: ["podmesh.io/backup": "false"])
+        world.settle()
+        world.settle(afterHours: 1)
+    }
+
+    private func rejection(_ body: () throws -> Void) -> String {
+        #expect(throws: StorageError.self, performing: body)?.description ?? ""
+    }
+
+    @Test mutating func `a time chooses the backup, and a deleted PVC comes back on its node`()
+        throws
+    {
+        let (first, time) = (try world.restoreRequest("files").backup, world.wall)
+        world.data[world.claim("files").uid] = "files 2"
+        world.settle(afterHours: 24)
+        #expect(try world.restoreRequest("files", until: time).backup == first)
+        #expect(try world.restoreRequest("files").summary.contains("default/files is overwritten"))
+        #expect(
+            rejection { _ = try world.restoreRequest("files", until: WallTime(seconds: 1)) }
+                .contains("no backup until"))
+        world.apply(.delete(BackupWorld.key("files")))
+        #expect(try world.restoreRequest("files").summary.contains("Nothing is overwritten"))
+        try world.restore("files")
+        world.settle()
+        let claim = world.claim("files")
+        #expect(world.data[claim.uid] == "files 2" && claim.restoreHold == nil)
+        #expect(world.objects.claims[claim.uid]?.volume?.homeNode == "b")
+    }
+
+    @Test mutating func `a restore is rejected where it would harm, or could not end`() throws {
+        let user = BackupWorld.pod(using: "db")
+        #expect(
+            rejection { try world.restoreRequest("db").requireUnused(by: [user]) }.contains(
+                "Pod db uses"))
+        try world.restoreRequest("db", as: "copy").requireUnused(by: [user])
+        let changes: [(JSON, String)] = [
+            (["resources": ["requests": ["storage": "16Mi"]]], "smaller"),
+            (["volumeMode": "Block"], "volumeMode"),
+        ]
+        for (spec, text) in changes {
+            world.apply(.patch(BackupWorld.key("db"), ["spec": spec]))
+            #expect(rejection { _ = try world.restoreRequest("db") }.contains(text))
+        }
+        let node = ObjectKey(.nodes, name: "b")
+        world.apply(.patch(node, ["status": .null]))
+        #expect(rejection { _ = try world.restoreRequest("files") }.contains("not Ready"))
+        world.apply(.patch(node, ["metadata": ["annotations": [Node.versionAnnotation: "0.15.0"]]]))
+        #expect(rejection { _ = try world.restoreRequest("photos") }.contains("upgrade b"))
+    }
+
+    private mutating func loseEverything() throws -> ClusterRestorePlan {
+        let origin = try ClusterRestorePlan.choose(among: world.backups, series: nil, until: nil)
+        let plan = ClusterRestorePlan(
+            world.objects, attachments: [], origin: origin, backups: world.backups, until: nil,
+            repository: "/backups", uid: world.random.uuid(), at: world.wall)
+        for name in world.names { world.kill(name, for: name == "a" ? .zero : .minutes(1 << 20)) }
+        world.data = [:]
+        for (key, json) in plan.changes { world.put(json, at: key) }
+        return plan
+    }
+
+    @Test mutating func `after a disaster, each PVC is held until its data is back`() throws {
+        let volume = ObjectKey(.persistentVolumes, name: world.claim("files").volumeName)
+        world.apply(.patch(volume, ["spec": ["persistentVolumeReclaimPolicy": "Retain"]]))
+        let earlier = world.backups
+        let plan = try loseEverything()
+        #expect(plan.claims.filter { $0.backup == nil }.map(\.title) == ["default/cache"])
+        world.run(seconds: 60)
+        #expect(world.data.values.sorted() == ["db 1"])
+        #expect(
+            rejection {
+                _ = try world.backups.forgettable(
+                    of: nil, series: earlier[0].label.series, world.objects)
+            }.contains("waiting to be restored"))
+
+        // One node returns under its name. The other's PVC goes where the scheduler says.
+        world.members["b"]?.startAt = .zero
+        world.members["c"] = nil
+        world.apply(.delete(ObjectKey(.nodes, name: "c")))
+        world.settle()
+        #expect(world.claim("photos").restoreHold == .unplaced)
+        let choice: JSON = ["volume.kubernetes.io/selected-node": "a"]
+        world.apply(.patch(BackupWorld.key("photos"), ["metadata": ["annotations": choice]]))
+        world.settle()
+        #expect(world.data.values.sorted() == ["db 1", "files 1", "photos 1"])
+        #expect(world[volume].map(PersistentVolume.init)?.isReclaimed == false)
+        let held: [VolumeClaim] = world.all().filter { $0.restoreHold != nil }
+        #expect(held.map(\.name) == ["cache"])
+
+        // It may be a rehearsal, so the first cluster's backups are not the new one's to prune.
+        for _ in 0..<10 { world.settle(afterHours: 24) }
+        #expect(earlier.allSatisfy(world.backups.contains))
+        #expect(
+            rejection {
+                _ = try ClusterRestorePlan.choose(among: world.backups, series: nil, until: nil)
+            }.contains("--series"))
+    }
+
+    @Test mutating func `a volume that has survived the disaster keeps its newer data`() throws {
+        _ = try loseEverything()
+        world.data[world.claim("files").uid] = "newer"
+        for name in world.names { world.members[name]?.startAt = .zero }
+        world.settle()
+        #expect(world.data[world.claim("files").uid] == "newer")
+        #expect(world.claim("files").restoreHold == nil)
+    }
+
+    @Test mutating func `a second disaster finds the sources of restores that had not ended`()
+        throws
+    {
+        _ = try loseEverything()
+        world.run(seconds: 60)
+        world.repository.removeFirst()
+        #expect(try loseEverything().claims.count { $0.backup != nil } == 3)
+    }
+}
