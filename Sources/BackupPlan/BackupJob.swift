@@ -197,9 +197,11 @@ struct BackupJob: Sendable {
         if case .action(.oweHooks(let hooks)) = current, !hooks.isEmpty {
             closing = hooks.map { .action(.runHook($0)) } + [.action(.oweHooks([]))] + closing
         }
+        // Work that has ended counts although it was cancelled. A restore's last steps report no
+        // progress, and cannot be stopped.
+        if case .action(.restore) = current { error = nil }
         switch response {
         case .saved(let id, let flaw):
-            // It may have ended just as it was cancelled.
             (saved, error) = ((id, flaw == nil), nil)
             if let flaw { fail(flaw) }
         case _ where error != nil, .done, .hooks, .hasData(false): break

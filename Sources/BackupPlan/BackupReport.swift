@@ -95,7 +95,8 @@ package struct BackupReport: Sendable {
                 "join it, or run \"kubectl delete node \(record.home)\" to use another"
             )
         }
-        guard record.home.isEmpty, record.lastSuccess == nil else { return ("waiting", wait) }
+        guard record.lastSuccess == nil else { return ("finishing", wait) }
+        guard record.home.isEmpty else { return ("waiting", wait) }
         return ("waiting for replicated storage", "see \"podmesh storage status\"")
     }
 }

@@ -171,6 +171,17 @@ import Testing
         #expect(world.objects.ledger?.records.keys.contains(where: \.isRestore) == false)
     }
 
+    @Test mutating func `a restore that ends long after its last progress is not repeated`() throws
+    {
+        try world.restore("files")
+        for _ in 0..<20 where world.members["b"]?.pending.last?.action != .open(mayCreate: false) {
+            world.run(seconds: 1)
+        }
+        (world.isRepositoryStuck, world.ignoresCancel) = (true, true)
+        world.run(seconds: 1_000, step: 10)
+        #expect(world.claim("files").restoreHold == nil && world.events.isEmpty)
+    }
+
     @Test mutating func `a tenant's flood of PVCs does not displace those that are covered`() {
         world.addClaims(1_001)
         world.run(seconds: 3)

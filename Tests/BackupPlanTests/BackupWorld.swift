@@ -25,6 +25,8 @@ struct BackupWorld {
     var cutChance = 0.0
     var isRepositoryUp = true
     var isRepositoryStuck = false
+    /// Whether an action that is cancelled succeeds nevertheless.
+    var ignoresCancel = false
     var failingHooks: Set<String> = []
     var unreadable: Set<String> = []
 
@@ -282,7 +284,7 @@ struct BackupWorld {
                 }
                 members[name]?.pending.append((due, ticket, action))
             case .cancel(let ticket):
-                members[name]?.cancelled.insert(ticket)
+                if !ignoresCancel { members[name]?.cancelled.insert(ticket) }
                 if let index = members[name]?.pending.firstIndex(where: { $0.ticket == ticket }) {
                     members[name]?.pending[index].due = now
                 }
