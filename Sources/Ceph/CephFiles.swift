@@ -94,10 +94,15 @@ package struct CephFiles: Sendable {
         ]
     }
 
-    /// A file in ``run``, locked until it is closed; nil while another has it.
-    static func lock(_ name: String) throws -> File? {
+    /// A reboot empties /run, also on a node that only mounts volumes.
+    static func makeRunDirectory() throws {
         mkdir("/run/podmesh", 0o755)
         try Folder.make(run)
+    }
+
+    /// A file in ``run``, locked until it is closed; nil while another has it.
+    static func lock(_ name: String) throws -> File? {
+        try makeRunDirectory()
         let file: File = try File(opening: "\(run)/\(name)", O_RDWR | O_CREAT)
         return flock(file.descriptor, LOCK_EX | LOCK_NB) == 0 ? file : nil
     }

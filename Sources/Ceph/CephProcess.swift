@@ -43,7 +43,7 @@ struct CephProcess: Sendable {
         try await onThreadOfItsOwn {
             Self.becomeIOFlusher()
             dropPriority()
-            try Folder.make(CephFiles.run)
+            try CephFiles.makeRunDirectory()
             let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
             let pid: Int32 = try DetachedProcess.start(
                 program, words, environment: Self.environment, log: log)

@@ -79,6 +79,7 @@ struct RBDDevice: Sendable {
 
     /// Each mapping is a client of its own, which can be blocklisted without the node's others.
     func map() async throws -> String {
+        try CephFiles.makeRunDirectory()
         try Folder.make(Self.exports)
         _ = try File(opening: file, O_WRONLY | O_CREAT)
         try File(opening: mappingFile, O_WRONLY | O_CREAT | O_TRUNC)

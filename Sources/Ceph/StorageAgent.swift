@@ -100,6 +100,7 @@ package actor StorageAgent {
             case .perform(let ticket, let action): Task { await perform(ticket, action, observe) }
             case .progress(let progress):
                 log(progress.text, isFailure: progress.isFailure)
+                try? CephFiles.makeRunDirectory()
                 try? File(opening: Self.progressFile, O_WRONLY | O_CREAT | O_TRUNC)
                     .write(progress.json.bytes)
             case .log(let text, let isError): log(text, isFailure: isError)

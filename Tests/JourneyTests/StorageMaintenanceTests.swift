@@ -50,6 +50,9 @@ extension JourneyTests {
             try await cluster.run("echo precious >/data/file", using: "old", on: "machine-1")
             try await run(cluster.example(in: "replicated-storage", containing: "export old"))
             try await run("podmesh storage import new data.tar", failingWith: "has been used")
+            // It stores nothing, and a reboot has emptied its /run.
+            try await cluster.perform("kill", "machine-4")
+            try await cluster.settle()
             try await cluster.withPod(using: "new", on: "machine-4") {
                 try await cluster.enableStorage(on: ["machine-2", "machine-3"])
                 try await run(
