@@ -161,6 +161,9 @@ extension JourneyTests {
         private func recover() async throws {
             try await run("podmesh storage recover --yes", failingWith: "has a quorum")
             for node in ["machine-2", "machine-3"] { try await cluster.perform("kill", node) }
+            try await eventually("machine-1 has no leader") {
+                try await cluster.status(of: "machine-1").raft.leader == nil
+            }
             try await run("podmesh recover --yes; podmesh storage recover --yes")
             try await expectData(on: "machine-1")
         }
