@@ -96,15 +96,14 @@ extension RaftCore {
         switch message {
         case .append(let append): onAppend(append, from: peer, at: now, into: &out)
         case .heartbeat(_, let commit, let round, let heard):
-            advanceCommit(to: min(commit, log.lastIndex), into: &out)
+            onCommit(commit, from: peer, into: &out)
             out.append(
                 .send(
                     to: peer,
                     .heartbeatResponse(
                         term: term, round: round, stamp: contacts.stamp(at: now))))
             onHeard(heard, applied: commit, at: now, into: &out)
-        case .commit(_, let index):
-            advanceCommit(to: min(index, log.lastIndex), into: &out)
+        case .commit(_, let index): onCommit(index, from: peer, into: &out)
         case .snapshotChunk(let chunk): onSnapshotChunk(chunk, from: peer, at: now, into: &out)
         default: return
         }

@@ -317,6 +317,19 @@ extension RaftCore {
         advanceCommit(to: min(append.commit, match), into: &out)
     }
 
+    /// A leader names only an index that this node has acknowledged. If the log ends before it, the
+    /// disk was rolled back, and its last entries may be overwritten ones. An idle leader sends no
+    /// append to reject, so this rejects the next one in advance.
+    mutating func onCommit(
+        _ index: UInt64, from peer: MachineName, into out: inout Outbox<RaftEffect>
+    ) {
+        guard index > log.lastIndex else { return advanceCommit(to: index, into: &out) }
+        let rejection: RaftAppendRejection = RaftAppendRejection(
+            term: term, previousIndex: index + 1, hintIndex: log.lastIndex,
+            hintTerm: log.term(at: log.lastIndex) ?? 0)
+        out.append(.send(to: peer, .appendRejected(rejection)))
+    }
+
     /// Adds the entries that are missing; an entry that conflicts is dropped with all that
     /// follow it (Raft §5.3). False when that would drop a committed one.
     private mutating func merge(_ entries: [RaftEntry]) -> Bool {

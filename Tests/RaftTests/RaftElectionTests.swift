@@ -320,6 +320,6 @@ import Testing
         #expect(subject.hear(Names.b, .append(append)).contains(.mark("raft.append.forged")))
         #expect(subject.core.commitIndex == 0)
         _ = subject.hear(Names.b, .heartbeat(term: 1, commit: 1 << 62, round: 1 << 62))
-        #expect(subject.core.commitIndex == 1)
+        #expect(subject.core.commitIndex == 0)
     }
 }

@@ -232,6 +232,26 @@ import Testing
         #expect(sends(effects) == [.send(to: Names.b, .append(empty))])
     }
 
+    @Test func `a member whose disk was rolled back catches up without a further write`() {
+        var leader = Subject()
+        leader.lead()
+        _ = leader.give(.propose(Ticket(1), [7]))
+        _ = leader.sync()
+        _ = leader.hear(Names.b, .appendResponse(term: 2, match: 3))
+        // The leader has overwritten its second entry.
+        var member = Subject(term: 2, logTerms: [1])
+        var effects = leader.wakeAtDeadline()
+        for _ in 0..<4 {
+            var responses: [RaftEffect] = []
+            for case .send(Names.b, let message) in effects {
+                responses += member.hear(Names.c, message) + member.sync()
+            }
+            effects = []
+            for case .send(_, let message) in responses { effects += leader.hear(Names.b, message) }
+        }
+        #expect(member.core.commitIndex == 3)
+    }
+
     @Test("a member that lost what it had acknowledged is sent it again, not asked for ever")
     func lostLog() {
         var subject = Subject()
