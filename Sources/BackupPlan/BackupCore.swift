@@ -43,6 +43,8 @@ package struct BackupCore: Sendable {
     private var choresDue: Instant = .zero
     /// Until what the last daemon has left is cleaned up.
     private var isStarting: Bool = true
+    /// Those of ``BackupObjects/crowdedOut`` that have had their Event.
+    private var warned: Set<String> = []
 
     package init(node: String) { self.node = node }
 
@@ -98,8 +100,7 @@ package struct BackupCore: Sendable {
         guard let job, job.isClaimed else { return nil }
         guard !isStopping else { return "the daemon on \(node) was stopped" }
         guard let planner, planner.settings.repository == job.settings.repository,
-            planner.isWanted(job.subject),
-            !job.subject.isRestore || job.isOwner(in: planner.ledger)
+            planner.isWanted(job.subject), job.isOwner(in: planner.ledger)
         else { return "it was cancelled" }
         if job.subject.isBackup, planner.dueSubjects.contains(where: \.isRestore) {
             return "it gave way to a restore"
@@ -156,6 +157,17 @@ package struct BackupCore: Sendable {
         out.append(.perform(ticket, action))
     }
 
+    /// A few at a time, so that a flood of PVCs delays no other chore.
+    private mutating func limitWarnings(_ planner: BackupPlanner) -> [[BackupAction]] {
+        let crowdedOut: Set<String> = planner.isCoordinator ? view.objects.crowdedOut : []
+        let next: ArraySlice<String> = crowdedOut.subtracting(warned).sorted().prefix(20)
+        warned = warned.intersection(crowdedOut).union(next)
+        let message: String =
+            "it is not backed up, because \(BackupClaim.overLimit); annotate others with "
+            + "\(BackupClaim.annotation)=false"
+        return next.map { [planner.warning(.claim($0), message)] }
+    }
+
     private mutating func plannedChores(at now: Instant) -> [[BackupAction]] {
         guard let planner else {
             guard view.objects.settings != nil, BackupPlanner.coordinator(view) == node else {
@@ -163,7 +175,8 @@ package struct BackupCore: Sendable {
             }
             return [[.write(.create(.configMaps, BackupLedger.configMap(with: [])))]]
         }
-        let actions: [[BackupAction]] = planner.chores(besides: job?.subject)
+        let actions: [[BackupAction]] =
+            planner.chores(besides: job?.subject) + limitWarnings(planner)
         guard actions.isEmpty, let job, let run, case .restore = run.action,
             job.isOwner(in: planner.ledger), var record = planner.ledger[job.subject],
             record.progress != run.writtenBytes

@@ -59,11 +59,16 @@ struct BackupJob: Sendable {
         }
     }
 
+    private var label: BackupLabel { BackupLabel(of: target, consistency, in: ledger) }
+
     var isClaimed: Bool { !closing.isEmpty }
 
-    /// Whether the ledger still gives this node the restore that it began.
+    /// Whether the ledger still gives this node the backup or restore that it began. After a false
+    /// verdict it does not, and what the backup saves may be pruned at any time.
     func isOwner(in ledger: BackupLedger) -> Bool {
-        ledger[subject].map { $0.runner == node && $0.snapshot == record.snapshot } ?? false
+        if subject.isBackup { return ledger[subject]?.run == label.run }
+        guard subject.isRestore else { return true }
+        return ledger[subject].map { $0.runner == node && $0.snapshot == record.snapshot } ?? false
     }
 
     /// The first cause counts.
@@ -107,7 +112,7 @@ struct BackupJob: Sendable {
         for step: Step, _ planner: BackupPlanner?, _ out: inout Outbox<BackupEffect>
     ) -> BackupAction? {
         if case .action(let action) = step { return action }
-        if step == .save { return .save(target, BackupLabel(of: target, consistency, in: ledger)) }
+        if step == .save { return .save(target, label) }
         guard let planner, planner.ledger.series == ledger.series,
             var newest = planner.ledger[subject]
         else {
@@ -117,6 +122,7 @@ struct BackupJob: Sendable {
         switch step {
         case .claim:
             (newest.runner, newest.lastAttempt, newest.progress) = (node, planner.view.wall, 0)
+            newest.run = subject.isBackup ? label.run : ""
             newest.flags.subtract([.requested, .readsData])
             return .write(planner.ledger.write([(subject, newest)]))
         case .beginOverwrite:
@@ -136,9 +142,11 @@ struct BackupJob: Sendable {
     }
 
     private func outcome(_ old: BackupRecord, _ planner: BackupPlanner) -> ObjectWrite? {
-        guard !subject.isRestore || isOwner(in: planner.ledger) else { return nil }
+        guard isOwner(in: planner.ledger) else {
+            return saved.map { planner.ledger.write([], discarding: [$0.id]) }
+        }
         var record: BackupRecord = old
-        if record.runner == node { record.runner = "" }
+        if record.runner == node { (record.runner, record.run) = ("", "") }
         (record.error, record.lastAttempt) = (error ?? "", planner.view.wall)
         var others: [(BackupSubject, BackupRecord?)] = []
         let isSameRepository: Bool = planner.settings.repository == settings.repository

@@ -71,6 +71,8 @@ package struct BackupRecord: Sendable, Equatable {
     package var error: String = ""
     /// The node that is working on it.
     package var runner: String = ""
+    /// The ``BackupLabel/run`` of that node's backup.
+    var run: String = ""
     /// The node that gets a local PVC that has no volume yet.
     package var home: String = ""
     /// How many bytes a restore has written.
@@ -86,7 +88,7 @@ package struct BackupRecord: Sendable, Equatable {
         self.init(field("title"), at: time)
         (lastAttempt, lastSuccess) = (json["lastAttempt"].time, json["lastSuccess"].time)
         (snapshot, error) = (field("snapshot"), field("error"))
-        (runner, home) = (field("runner"), field("home"))
+        (runner, run, home) = (field("runner"), field("run"), field("home"))
         progress = json["progress"]?.integer ?? 0
         flags = Set(json["flags"].strings.compactMap(Flag.init))
     }
@@ -95,7 +97,8 @@ package struct BackupRecord: Sendable, Equatable {
         let fields: [(String, String?)] = [
             ("title", title), ("createdAt", createdAt.rfc3339),
             ("lastAttempt", lastAttempt?.rfc3339), ("lastSuccess", lastSuccess?.rfc3339),
-            ("snapshot", snapshot), ("error", error), ("runner", runner), ("home", home),
+            ("snapshot", snapshot), ("error", error), ("runner", runner), ("run", run),
+            ("home", home),
         ]
         var json: JSON = [:]
         for case (let name, let text?) in fields where !text.isEmpty { json[name] = .string(text) }
@@ -125,7 +128,8 @@ package struct BackupLedger: Sendable, Equatable {
     /// The resourceVersion, which also orders the backups of a series whatever the clocks said.
     package let version: UInt64
     package private(set) var records: [BackupSubject: BackupRecord] = [:]
-    /// Short IDs of backups that are incomplete, or that a user has given up. Pruning removes them.
+    /// Backups that may be incomplete, or that a user has given up, by their short ID or their
+    /// ``BackupLabel/run``. Pruning removes them.
     package private(set) var discarded: Set<String> = []
 
     package init(configMap: JSON) {
@@ -147,8 +151,8 @@ package struct BackupLedger: Sendable, Equatable {
         records.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    /// How many more PVCs it takes.
-    var room: Int { max(0, Self.claimsMax - records.keys.count { $0.isBackup && $0 != .cluster }) }
+    /// With those that are under way, which restic may have saved with files missing.
+    var unusable: Set<String> { discarded.union(records.values.map(\.run)) }
 
     /// Whether that repository has been opened, so that it must not be created again.
     package func hasOpened(_ repository: String) -> Bool {

@@ -14,6 +14,8 @@ package struct BackupClaim: Sendable, Equatable {
     package static let annotation: String = "podmesh.io/backup"
     /// The short ID of the backup that a PVC was last filled from.
     package static let restoredAnnotation: String = "podmesh.io/restored-from"
+    /// Why one of ``BackupObjects/crowdedOut`` is not backed up.
+    package static let overLimit: String = "the cluster has over \(BackupLedger.claimsMax) PVCs"
 
     package let claim: VolumeClaim
     /// Nil until the PVC and the volume name each other.
@@ -86,9 +88,17 @@ package struct BackupObjects: Sendable {
         }
     }
 
-    /// Whether the PVC would be backed up, but for the limit on their number.
-    package func isCrowdedOut(_ target: BackupClaim) -> Bool {
-        target.exclusion == nil && ledger?[.claim(target.claim.uid)] == nil && ledger?.room == 0
+    /// The UIDs of the PVCs that would be backed up, but for the limit on their number. Namespaces
+    /// take turns, each with its oldest first, so that a tenant cannot take the others' places.
+    package var crowdedOut: Set<String> {
+        guard claims.count > BackupLedger.claimsMax else { return [] }
+        let eligible: [VolumeClaim] = claims.values.filter { $0.exclusion == nil }.map(\.claim)
+        let turns: [(Int, String)] = Dictionary(grouping: eligible, by: \.namespace).values
+            .flatMap { claims in
+                claims.map { ($0.metadata.creationTimestamp?.seconds ?? 0, $0.uid) }.sorted(by: <)
+                    .enumerated().map { ($0, $1.1) }
+            }
+        return Set(turns.sorted(by: <).dropFirst(BackupLedger.claimsMax).map(\.1))
     }
 
     package func node(named name: String) -> Node? { nodes.first { $0.name == name } }

@@ -23,7 +23,7 @@ struct BackupPlanner {
             .map(\.name).min()
     }
 
-    private var isCoordinator: Bool { Self.coordinator(view) == node }
+    var isCoordinator: Bool { Self.coordinator(view) == node }
 
     private func owns(_ subject: BackupSubject) -> Bool {
         switch (subject, objects.claim(of: subject)?.place) {
@@ -112,6 +112,8 @@ struct BackupPlanner {
     /// - Parameter current: what this node is working on.
     func chores(besides current: BackupSubject?) -> [[BackupAction]] {
         let isCoordinator: Bool = isCoordinator
+        let crowdedOut: Set<String> = isCoordinator ? objects.crowdedOut : []
+        var interrupted: [String] = []
         var changes: [(BackupSubject, BackupRecord?)] = []
         var (warnings, restores): ([BackupAction], [[BackupAction]]) = ([], [])
         for (subject, old) in ledger.sorted where subject != current {
@@ -120,12 +122,13 @@ struct BackupPlanner {
                 || (isCoordinator && old.isRunning && !view.alive.contains(old.runner))
             {
                 record.error = "the run on \(old.runner) was interrupted"
-                record.runner = ""
+                (record.runner, record.run) = ("", "")
+                if !old.run.isEmpty { interrupted.append(old.run) }
                 // Pods wait for it.
                 if subject.isRestore { record.flags.insert(.requested) }
             } else if !isCoordinator || old.isRunning {
                 continue
-            } else if isObsolete(subject) {
+            } else if isObsolete(subject, crowdedOut) {
                 changes.append((subject, nil))
                 continue
             } else if subject.isRestore, let claim = objects.claim(of: subject) {
@@ -139,29 +142,31 @@ struct BackupPlanner {
             changes.append((subject, record))
             warnings.append(warning(subject, record.error))
         }
-        if isCoordinator { changes += missingRecords }
-        return (changes.isEmpty ? [] : [[.write(ledger.write(changes))] + warnings])
-            + restores.filter { !$0.isEmpty }
+        if isCoordinator { changes += missingRecords(besides: crowdedOut) }
+        let write: BackupAction = .write(ledger.write(changes, discarding: interrupted))
+        return (changes.isEmpty ? [] : [[write] + warnings]) + restores.filter { !$0.isEmpty }
     }
 
-    private func isObsolete(_ subject: BackupSubject) -> Bool {
+    private func isObsolete(_ subject: BackupSubject, _ crowdedOut: Set<String>) -> Bool {
         let claim: BackupClaim? = objects.claim(of: subject)
         switch subject {
-        case .claim: return claim == nil || claim?.exclusion != nil
+        case .claim(let uid):
+            return claim == nil || claim?.exclusion != nil || crowdedOut.contains(uid)
         case .restore: return claim?.claim.restoreHold == nil
         case .repository, .cluster, .check, .prune: return false
         }
     }
 
-    private var missingRecords: [(BackupSubject, BackupRecord?)] {
+    private func missingRecords(besides crowdedOut: Set<String>) -> [(BackupSubject, BackupRecord?)]
+    {
         let general: [(BackupSubject, String)] = [
             (.repository, ""), (.cluster, BackupLabel.clusterTitle), (.check, "check"),
             (.prune, "prune"),
         ]
         let claims: [(BackupSubject, String)] = objects.claims
-            .filter { ledger[.claim($0)] == nil && $1.exclusion == nil }
+            .filter { ledger[.claim($0)] == nil && $1.exclusion == nil && !crowdedOut.contains($0) }
             .map { (.claim($0), $1.claim.title) }.sorted(by: <)
-        return (general.filter { ledger[$0.0] == nil } + claims.prefix(ledger.room))
+        return (general.filter { ledger[$0.0] == nil } + claims)
             .map { ($0, BackupRecord($1, at: view.wall)) }
     }
 

@@ -34,6 +34,7 @@ package struct BackupReport: Sendable {
             case .restore: break
             }
         }
+        let crowdedOut: Set<String> = objects.crowdedOut
         rows = [Self.row(BackupLabel.clusterTitle, ledger?[.cluster])]
         for target in objects.sortedClaims {
             let claim: VolumeClaim = target.claim
@@ -43,12 +44,14 @@ package struct BackupReport: Sendable {
                     of: target, ledger?[.restore(claim.uid)], objects)
                 row.status = "restore: \(state)"
                 problems.append(("Pods wait for the restore of \(claim.title): \(state)", fix))
-            } else if let reason = target.exclusion {
+            } else if let reason = crowdedOut.contains(claim.uid)
+                ? BackupClaim.overLimit : target.exclusion
+            {
                 row = Row(title: claim.title, isCovered: false, status: "not covered: \(reason)")
             }
             rows.append(row)
         }
-        if let first = objects.sortedClaims.first(where: objects.isCrowdedOut) {
+        if let first = objects.sortedClaims.first(where: { crowdedOut.contains($0.claim.uid) }) {
             problems.append(
                 (
                     "at most \(BackupLedger.claimsMax) PVCs are backed up, and "

@@ -23,7 +23,7 @@ package struct RestoreRequest: Sendable {
         }
         let title: String = "\(source.namespace)/\(source.name)"
         guard
-            let backup = all.without(objects.ledger?.discarded ?? [])
+            let backup = all.without(objects.ledger?.unusable ?? [])
                 .filter({ $0.label.title == title })
                 .newest(preferring: objects.ledger?.series ?? "", until: limit)
         else {

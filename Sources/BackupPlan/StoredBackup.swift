@@ -52,6 +52,8 @@ package struct BackupLabel: Sendable, Equatable {
     package var uid: String { fields["uid"] ?? "" }
     package var isBlock: Bool { fields["block"] == "true" }
     var order: UInt64 { fields["order"].flatMap { UInt64($0) } ?? 0 }
+    /// Names a backup before restic has given it an ID. Only one run begins at a ledger's version.
+    var run: String { "\(series)-\(order)" }
     var node: String { fields["node"] ?? "" }
     var bytes: Int64 { fields["bytes"].flatMap { Int64($0) } ?? 0 }
 
@@ -110,8 +112,8 @@ extension [StoredBackup] {
         return early.filter { $0.label.series == chosen }.max { $0.label.order < $1.label.order }
     }
 
-    package func without(_ shortIDs: Set<String>) -> [StoredBackup] {
-        filter { !shortIDs.contains($0.shortID) }
+    package func without(_ names: Set<String>) -> [StoredBackup] {
+        filter { !names.contains($0.shortID) && !names.contains($0.label.run) }
     }
 
     /// What `podmesh backup forget` gives up. It never takes what a PVC still needs.
@@ -147,7 +149,8 @@ extension [StoredBackup] {
     package func surplus(_ settings: ResticSettings, _ ledger: BackupLedger) -> [StoredBackup] {
         let own: [StoredBackup] = without(ledger.discarded)
             .filter { $0.label.series == ledger.series }.sorted { $0.label.order > $1.label.order }
-        var expired: Set<String> = ledger.discarded
+        var expired: Set<String> = Set(map(\.shortID))
+            .subtracting(without(ledger.discarded).map(\.shortID))
         for group in Dictionary(grouping: own, by: \.label.uid).values {
             var kept: Set<String> = Set(group.prefix(settings[.keepLast]).map(\.id))
             for (number, period) in Self.periods {

@@ -105,6 +105,17 @@ import Testing
         #expect(world.objects.ledger?.discarded == [])
     }
 
+    @Test mutating func `an incomplete backup is not restored after a power cut either`() throws {
+        world.unreadable = ["files"]
+        world.cutsAfterSave = true
+        world.request(.claim(world.claim("files").uid))
+        for _ in 0..<20 where backups(of: "files").count == 1 { world.run(seconds: 1) }
+        #expect(backups(of: "files").count == 2)
+        #expect(try world.restoreRequest("files").backup == backups(of: "files")[0])
+        world.settle()
+        #expect(!world.repository.contains { $0.contents == "half" })
+    }
+
     @Test(arguments: [Int64(-400), 400])
     mutating func `a wrong clock neither hides nor prunes the newest backup`(days: Int64) throws {
         for (number, error) in [days, days, days, days, 0, days, 0].enumerated() {
@@ -187,6 +198,13 @@ import Testing
         world.run(seconds: 3)
         #expect(world.objects.ledger?.records.count == 1_004 && world.record("files") != nil)
         #expect(BackupReport(world.objects).problems.map(\.message).joined().contains("at most"))
+        #expect(world.events.count == 3 && world.events.allSatisfy { $0.contains("not backed up") })
+
+        world.now = world.now + .seconds(1)
+        world.addClaim("late", on: "a", in: "other")
+        world.run(seconds: 2)
+        let titles = world.objects.ledger?.records.values.map(\.title) ?? []
+        #expect(titles.count == 1_004 && titles.contains("other/late") && world.events.count == 4)
     }
 
     @Test mutating func `a tenant's own hold restores nothing`() {

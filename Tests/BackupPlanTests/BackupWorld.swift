@@ -23,6 +23,7 @@ struct BackupWorld {
     var silent: Set<String> = []
     /// Of a daemon's death before an action, or before its result.
     var cutChance = 0.0
+    var cutsAfterSave = false
     var isRepositoryUp = true
     var isRepositoryStuck = false
     /// Whether an action that is cancelled succeeds nevertheless.
@@ -109,16 +110,20 @@ struct BackupWorld {
     }
 
     /// Without a node, a replicated one.
-    mutating func addClaim(_ name: String, on node: String?, annotations: JSON = [:]) {
-        var json = Self.key(name).emptyObject
+    mutating func addClaim(
+        _ name: String, on node: String?, in namespace: String = "default", annotations: JSON = [:]
+    ) {
+        let key = ObjectKey(.persistentVolumeClaims, namespace: namespace, name: name)
+        var json = key.emptyObject
         json["metadata"]?["annotations"] = annotations
         json["spec"] = [
             "storageClassName": node == nil ? "replicated" : "local",
             "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
         ]
         apply(.create(.persistentVolumeClaims, json))
-        bind(claim(name), on: node)
-        data[claim(name).uid] = "\(name) 1"
+        let claim = VolumeClaim(store[key] ?? [:])
+        bind(claim, on: node)
+        data[claim.uid] = "\(name) 1"
     }
 
     mutating func addClaims(_ count: Int) {
@@ -243,6 +248,10 @@ struct BackupWorld {
                 let isCancelled = members[name]?.cancelled.contains(ticket) == true
                 let result: BackupResult =
                     isCancelled ? .failure(StorageError("stopped")) : perform(action, on: name)
+                if cutsAfterSave, case .save = action {
+                    kill(name)
+                    break
+                }
                 guard !random.chance(cutChance) else {
                     kill(name)
                     break

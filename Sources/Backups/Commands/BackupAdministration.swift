@@ -90,9 +90,10 @@ package struct BackupAdministration: Sendable {
         }
         let objects: BackupObjects = try await objects()
         var subjects: [BackupSubject] = claim == nil ? [.cluster] : []
+        let crowdedOut: Set<String> = objects.crowdedOut
         for target in objects.sortedClaims where claim ?? target.claim.key == target.claim.key {
             let held: String? = target.claim.restoreHold.map { _ in "it is being restored" }
-            let limit: String? = objects.isCrowdedOut(target) ? "there are too many PVCs" : nil
+            let limit: String? = crowdedOut.contains(target.claim.uid) ? BackupClaim.overLimit : nil
             if let reason = held ?? limit ?? target.exclusion {
                 say("\(target.claim.title): not covered: \(reason)")
             } else {

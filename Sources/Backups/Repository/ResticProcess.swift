@@ -57,6 +57,8 @@ package struct ResticProcess: Sendable {
         in directory: String = "/"
     ) throws -> Outcome {
         let (kept, errors): (MemoryFile, MemoryFile) = (try MemoryFile(), try MemoryFile())
+        // restic often loses the last words of an ssh that fails.
+        let sshLog: MemoryFile = try MemoryFile()
         let secrets: [MemoryFile?] = try ["ssh-privatekey", "known_hosts", "ca.crt"]
             .map(credentials.file)
         let standard: [File] = [
@@ -66,12 +68,13 @@ package struct ResticProcess: Sendable {
         let entry: String = try memoryMegabytes.map(BackupWorkspace.confinement) ?? "exec"
         defer {
             if memoryMegabytes != nil { BackupWorkspace.removeCgroups() }
-            withExtendedLifetime((kept, errors, secrets, standard)) {}
+            withExtendedLifetime((kept, errors, sshLog, secrets, standard)) {}
         }
         let script: String = "cd \"$0\"; \(entry) restic \"$@\""
         let process: Int32 = try Spawn(
             program: "/bin/sh",
-            arguments: ["sh", "-ec", script, directory] + options(secrets.map { $0?.path }) + words,
+            arguments: ["sh", "-ec", script, directory]
+                + options(secrets.map { $0?.path }, sshLog: sshLog.path) + words,
             environment: environment
         ).start(standard: standard.map(\.descriptor))
         let status: Int32 = try wait(for: process)
@@ -81,7 +84,7 @@ package struct ResticProcess: Sendable {
                     + "restic.memoryMegabytes")
         }
         if output != nil { try standard[1].sync() }
-        let texts: [[UInt8]] = try [kept, errors].map {
+        let texts: [[UInt8]] = try [kept, sshLog, errors].map {
             try File(opening: $0.path, O_RDONLY).read(countMax: Self.outputBytesMax)
         }
         guard texts.allSatisfy({ $0.count < Self.outputBytesMax }) else {
@@ -89,10 +92,10 @@ package struct ResticProcess: Sendable {
         }
         return Outcome(
             exitCode: status >> 8, output: texts[0],
-            errors: String(decoding: texts[1], as: UTF8.self))
+            errors: String(decoding: texts[1].filter { $0 != 0x0D } + texts[2], as: UTF8.self))
     }
 
-    private func options(_ paths: [String?]) -> [String] {
+    private func options(_ paths: [String?], sshLog: String) -> [String] {
         var words: [String] = cacheDirectory.map { ["--cache-dir", $0] } ?? ["--no-cache"]
         if let authority = paths[2] { words += ["--cacert", authority] }
         if case .sftp(let destination) = kind, let key = paths[0], let hosts = paths[1] {
@@ -101,7 +104,7 @@ package struct ResticProcess: Sendable {
                 "StrictHostKeyChecking=yes", "UpdateHostKeys=no", "BatchMode=yes",
                 "ConnectTimeout=30", "ServerAliveInterval=30",
             ]
-            let ssh: String = settings.reduce("ssh -F /dev/null") { "\($0) -o \($1)" }
+            let ssh: String = settings.reduce("ssh -F /dev/null -E \(sshLog)") { "\($0) -o \($1)" }
             words += ["--option", "sftp.command=\(ssh) \(destination) -s sftp"]
         }
         return words
