@@ -114,7 +114,11 @@ struct SchemaValidator {
         checkCount(elements.count, schema.rules.counts, "items")
         checkDistinct(elements, schema, old)
         guard let items = schema.items else { return }
-        let before = (old?.array).map { ListKeys(schema.listType).byIdentity($0) }
+        // Only keys say which old element a new one replaces.
+        var before: [ExactText: JSON]?
+        if case .map = schema.listType {
+            before = (old?.array).map { ListKeys(schema.listType).byIdentity($0) }
+        }
         for (index, element) in elements.enumerated() {
             path.push(index)
             validate(element, items, before?[ListKeys(schema.listType).identity(of: element)])

@@ -36,12 +36,7 @@ extension Evaluation {
         try checkMayBeMade(target)
         var document = document
         try placeInNamespace(&document, target)
-        // Kubernetes' storage refuses it, which knows numbers alone and sees no dry run.
         let version = UInt64(document["metadata"]?.text("resourceVersion") ?? "") ?? 0
-        guard version == 0 || options.isDryRun else {
-            throw StatusError(
-                .unknown, "resourceVersion should not be set on objects to be created")
-        }
         setSystemMetadata(&document)
         var target = target
         try draw(nameFor: &document, target)
@@ -50,7 +45,9 @@ extension Evaluation {
 
         var writes = Writes(basedOn: target.definition)
         try checkNamespace(for: target, &writes)
-        if let existing = snapshot[target.key] { throw alreadyExists(existing, target) }
+        // Clients hear of it after admission, as from Kubernetes' storage.
+        let existing = snapshot[target.key]
+        if let existing, !options.isOfClient { throw alreadyExists(existing, target) }
         try admit(\.beforeCreate, &document, replacing: nil, target, &writes)
         target.definition.applyDefaults(&document)
         let isOwned = try askMutators(&document, target, isApplied: isApplied)
@@ -65,6 +62,12 @@ extension Evaluation {
         let warnings = self.warnings(warnings, of: document, replacing: nil, target)
         try checkAdmission(&document, replacing: nil, target, &writes)
         try askValidators(document, target)
+        // Kubernetes' storage refuses it, which knows numbers alone and sees no dry run.
+        guard version == 0 || options.isDryRun else {
+            throw StatusError(
+                .unknown, "resourceVersion should not be set on objects to be created")
+        }
+        if let existing { throw alreadyExists(existing, target) }
         document = target.definition.stored(document)
         if options.isDryRun {
             if target.definition.conversion?.webhook != nil {

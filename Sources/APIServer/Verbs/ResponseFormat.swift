@@ -214,7 +214,11 @@ struct MediaRange {
     var parameters: [String: String] = [:]
     var weight = 1.0
 
-    fileprivate var cost: Int { type == ProtobufEnvelope.mediaType ? 1 : 0 }
+    /// Metadata is converted either way. Its list items name their kind only in JSON, which Go
+    /// clients would take for a difference.
+    fileprivate var cost: Int {
+        type == ProtobufEnvelope.mediaType && parameters["as"] == nil ? 1 : 0
+    }
 
     init(_ text: Substring) {
         for (index, part) in text.splitBytes(separator: ";").enumerated() {

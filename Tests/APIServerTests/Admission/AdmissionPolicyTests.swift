@@ -55,6 +55,18 @@ import Testing
 
     // MARK: Verdicts
 
+    @Test func `a policy rejects a create before its name and resourceVersion are checked`() throws
+    {
+        var harness = try harness(policy([["expression": "!has(object.data)"]]))
+        var map: JSON = ["metadata": ["name": "a"]]
+        try harness.expect(.post, configMaps, map, code: 201)
+        try harness.expect(.post, configMaps, map, code: 409)
+        map["data"] = ["k": "v"]
+        try harness.expect(.post, configMaps, map, code: 422)
+        map["metadata"]?["resourceVersion"] = "7"
+        try harness.expect(.post, configMaps, map, code: 422)
+    }
+
     @Test func `a write is refused as Kubernetes refuses it`() throws {
         var harness = try harness(
             policy(

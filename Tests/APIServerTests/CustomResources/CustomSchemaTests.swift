@@ -145,6 +145,27 @@ import Testing
         }
     }
 
+    @Test(arguments: ["atomic", "set"] as [JSON])
+    func `an old fault in a list without keys passes only while the list stays`(type: JSON) throws {
+        func schema(_ maximum: JSON) -> JSON {
+            let items: JSON = ["type": "integer", "maximum": maximum]
+            let list: JSON = ["type": "array", "x-kubernetes-list-type": type, "items": items]
+            return specSchema(["x": list, "y": ["type": "integer"]])
+        }
+        var harness = try Harness(schema(99))
+        try harness.verbs.expect(.post, Harness.tabs, Harness.tab(["x": [20]]), code: 201)
+        try harness.redefine { definition in
+            var versions = definition["spec"]?["versions"]?.array ?? []
+            versions[0][path: ["schema", "openAPIV3Schema"]] = schema(10)
+            definition[path: ["spec", "versions"]] = .array(versions)
+        }
+        for (spec, code) in [(["y": 2], 200), (["x": [20, 1]], 422)] as [(JSON, Int)] {
+            try harness.verbs.expect(
+                .patch, Harness.tabs + "/tab", ["spec": spec], code: code,
+                contentType: "application/merge-patch+json")
+        }
+    }
+
     @Test func unknownFieldsArePrunedUnlessTheyAreToStay() throws {
         var harness = try Harness(
             specSchema([

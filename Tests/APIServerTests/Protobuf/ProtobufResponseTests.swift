@@ -53,6 +53,7 @@ import Testing
         ("text/html, " + protobuf, protobuf), (protobuf + ",application/json", "application/json"),
         (protobuf + ", */*", "application/json"),
         ("application/json," + protobuf, "application/json"),
+        (metadata + "List,application/json", protobuf),
         (protobuf + ";as=Table;g=meta.k8s.io;v=v1,application/json;q=0.5", "application/json"),
     ])
     mutating func `protobuf is sent only when it ranks above JSON`(
