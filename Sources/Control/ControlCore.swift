@@ -26,6 +26,7 @@ package struct ControlCore: Sendable {
     var unreviewed: [ObjectKey] = []
 
     var wall = WallTime(seconds: 0)
+    private var wallReadAt: Instant?
     var tickets = TicketCounter()
     var queue = WorkQueue()
     var flights: [Ticket: Flight] = [:]
@@ -86,10 +87,7 @@ package struct ControlCore: Sendable {
     package mutating func step(
         _ input: ControlInput, at now: Instant, into out: inout Outbox<ControlEffect>
     ) {
-        if case .wallTime(let time) = input {
-            wall = time
-            return
-        }
+        if case .wallTime(let time) = input { return onWallTime(time, at: now) }
         state.now = now
         take(input, at: now, into: &out)
         deadline = earliestDeadline
@@ -104,7 +102,7 @@ package struct ControlCore: Sendable {
         case .loaded(let objects): onLoaded(objects)
         case .synced: onSynced()
         case .stopped: onStopped()
-        case .wallTime(let time): wall = time
+        case .wallTime(let time): onWallTime(time, at: now)
         case .changed(let changes): onChanged(changes)
         case .peerStatus(let name, let status, let since): onPeerStatus(name.text, status, since)
         case .contact(let name, let instant): onContact(name.text, instant)
@@ -125,6 +123,18 @@ package struct ControlCore: Sendable {
         while let item = deadlines.popDue(at: now) { enqueue(item) }
         takeReports(now)
         work(now, &out)
+    }
+
+    /// Controllers compute their timers from the wall clock, so after a step all do that again.
+    private mutating func onWallTime(_ time: WallTime, at now: Instant) {
+        let step: Span = wallReadAt.map { (time - wall) - (now - $0) } ?? .zero
+        (wall, wallReadAt) = (time, now)
+        guard abs(step.seconds) > 2, isSynced else { return }
+        var timers: DeadlineQueue<WorkItem> = exchange(&deadlines, with: DeadlineQueue())
+        while let due = timers.deadline, let item = timers.popDue(at: due) {
+            deadlines.schedule(item, at: refusals[item] == nil ? now : due)
+        }
+        deadline = earliestDeadline
     }
 
     private var earliestDeadline: Instant? {

@@ -165,8 +165,8 @@ import Testing
         // The originals on failed machines go later.
         cluster.run(for: .seconds(31))
         #expect(cluster.api.all(.pods).count == 9)
-        // Their Nodes turn Unknown last.
-        cluster.run(for: .seconds(20))
+        // Their Nodes turn Unknown, and crowded replicas are spread again.
+        cluster.run(for: .minutes(3))
         let count = cluster.writes.count
         cluster.run(for: .minutes(20))
         #expect(cluster.writes.count == count, "a quiet cluster writes")

@@ -40,7 +40,7 @@ struct ControlHarness {
 
     private var agenda: [(at: Instant, order: Int, action: Action)] = []
     private var order = 0
-    private let start = WallTime(seconds: 1_700_000_000)
+    var start = WallTime(seconds: 1_700_000_000)
     /// Pods whose deletion is on its way to the API.
     private(set) var leaving: Set<ObjectKey> = []
 

@@ -117,6 +117,15 @@ import Testing
         cluster.api.all(.jobs).filter { $0["metadata"]?["deletionTimestamp"] == nil }
     }
 
+    @Test func `a CronJob that became due by a clock step runs at once`() {
+        var cluster = Self.running([("schedule", "@yearly")])
+        cluster.run(for: .seconds(30))
+        cluster.start = cluster.start + .minutes(400 * 24 * 60)
+        cluster.feed(.wake)
+        cluster.run(for: .seconds(30))
+        #expect(Self.jobs(cluster).count == 1)
+    }
+
     @Test func aJobIsMadeEachMinute() {
         var cluster = Self.running()
         cluster.run(for: .seconds(125))

@@ -56,6 +56,13 @@ struct Pinning {
             .map { state.sortedNodes[$0] }
     }
 
+    /// All Nodes, as ``Scheduler/tiers(of:for:_:in:)`` ranks them for a successor.
+    var tiers: [[NodeRecord]] {
+        let nodes: [NodeRecord] = state.sortedNodes
+        return Scheduler.tiers(of: Array(nodes.indices), for: pod, topology, in: state)
+            .map { $0.map { nodes[$0] } }
+    }
+
     private func obstacle(on node: NodeRecord) -> FailoverObstacle? {
         guard volumes.allSatisfy({ $0.isReachable(from: node) && $0.isInZone(of: node) })
         else { return .volumes }

@@ -4,14 +4,14 @@ import Objects
 
 /// Spreads the replicas of a set again that an outage has crowded together.
 ///
-///     node stably back ──► new Pod on the sparse node ──► available ──► crowded Pod deleted
+///     outage is settled ─► new Pod on the sparse node ──► available ──► crowded Pod deleted
 ///                                 └──► cannot start: it is deleted, and the other stays for good
 ///
 /// Invariants:
 /// 1. Only a Pod that a failover has created is moved, and it is tried once. So moves end.
 /// 2. A set moves one replica at a time, and only while all are Ready.
 enum Respread {
-    /// How long both nodes must have been Ready: the one that failed, and the one to move to.
+    /// How long the node to move to must have been Ready, and the one that failed Ready or away.
     private static let stableTime: Span = .minutes(2)
     /// Shorter than that, so that a node's return need not wake every set.
     private static let recheckPeriod: Span = .seconds(30)
@@ -31,6 +31,11 @@ enum Respread {
             if uptime < stableTime { result.requeue(after: stableTime - uptime) }
             return uptime >= stableTime
         }
+        func isSettled(_ pod: PodRecord) -> Bool {
+            let lost: String = pod.failover.origin?.node ?? ""
+            return state.uptime(ofNode: lost, context) == nil
+                ? context.wall - pod.createdAt >= stableTime : isStable(lost)
+        }
         let moved: [PodRecord] = pods.filter {
             $0.failover.origin.map { $0.target == nil } == true && crowd($0) > 1
         }
@@ -43,7 +48,7 @@ enum Respread {
             guard !sparse.isEmpty else { break }
             result.requeue(after: recheckPeriod)
             guard let home = pod.nodeName.flatMap(state.node(named:)),
-                isStable(pod.failover.origin?.node ?? ""), tried.insert(home.name).inserted,
+                isSettled(pod), tried.insert(home.name).inserted,
                 FailoverClass(of: pod, in: state).policy == .replace, mayDisrupt(pod, in: state),
                 ClusterSettings(state.record(ClusterSettings.key)?.json ?? [:]).isRespreadEnabled
             else { continue }

@@ -2,8 +2,9 @@ import Base
 import JSON
 package import Objects
 
-/// Makes sure that, for each workload that can move, a second node has its images. Where none has,
-/// it names a standby in that node's ``WarmImageList``. A key is the UID of a Pod controller.
+/// Makes sure that, for each workload that can move, a node that the scheduler would choose for a
+/// successor has its images. Where none has, it names a standby in that node's ``WarmImageList``. A
+/// key is the UID of a Pod controller.
 package enum WarmImageController: Controller {
     /// Nodes fill up and lose images without any change to the workload.
     private static let recheckPeriod: Span = .seconds(60)
@@ -11,6 +12,8 @@ package enum WarmImageController: Controller {
     private static let absenceMax: Span = .minutes(2)
     /// Keeps a list well below the size limit of a ConfigMap.
     private static let workloadsMax: Int = 512
+    /// Of a workload's nodes, those whose loss is planned for. Further ones seldom add a standby.
+    private static let homesMax: Int = 3
 
     private static func key(_ uid: String) -> ObjectKey { ObjectKey(.pods, name: uid) }
 
@@ -50,12 +53,18 @@ package enum WarmImageController: Controller {
         if let homes = state.replicaCounts[uid] {
             result.requeue(after: recheckPeriod)
             // During a failover the standby stays what it is.
-            let pod: PodRecord? = homes.keys.filter { !state.isMachineAway($0) }.sorted().lazy
-                .flatMap { state.pods(onNode: $0) }
-                .first { $0.controllerUID == uid && $0.isRunning && state.isActive($0) }
-            guard let pod else { return result }
-            if FailoverClass(of: pod, in: state).obstacle(in: state) == nil {
-                wanted = standby(for: pod.withDocument, listed, in: state, context, &result)
+            var pods: [PodRecord] = []
+            for home in homes.keys.sorted()
+            where pods.count < homesMax && !state.isMachineAway(home) {
+                let pod: PodRecord? = state.pods(onNode: home)
+                    .first { $0.controllerUID == uid && $0.isRunning && state.isActive($0) }
+                if let pod { pods.append(pod.withDocument) }
+            }
+            guard !pods.isEmpty else { return result }
+            for pod in pods where FailoverClass(of: pod, in: state).obstacle(in: state) == nil {
+                let more: [String: [WarmImage]] = standby(
+                    for: pod, listed, besides: wanted, in: state, context, &result)
+                wanted.merge(more) { first, _ in first }
             }
         }
         for node in Set(listed.keys).union(wanted.keys).sorted()
@@ -65,10 +74,12 @@ package enum WarmImageController: Controller {
         return result
     }
 
-    /// What the lists should say of the Pod's workload, by node.
+    /// What the lists should say for the Pod's successor, by node.
+    ///
+    /// - Parameter wanted: what they will say for other Pods of the workload.
     private static func standby(
-        for pod: PodRecord, _ listed: [String: [WarmImage]], in state: ClusterState,
-        _ context: ControlContext, _ result: inout Reconciliation
+        for pod: PodRecord, _ listed: [String: [WarmImage]], besides wanted: [String: [WarmImage]],
+        in state: ClusterState, _ context: ControlContext, _ result: inout Reconciliation
     ) -> [String: [WarmImage]] {
         guard let images = images(of: pod, in: state) else {
             result.requeue(after: .seconds(2))
@@ -82,27 +93,27 @@ package enum WarmImageController: Controller {
             isPresent(node, in: state, context) && pinning.fits(on: node)
         }
         // A node lets only those Secrets use an image with which it has pulled it.
-        let isCovered: Bool = state.sortedNodes.contains {
-            listed[$0.name] == nil && $0.hasImages(references)
-                && (images[0].pullSecrets.isEmpty || replicas[$0.name] != nil) && isEligible($0)
+        func covers(_ node: NodeRecord) -> Bool {
+            wanted[node.name] != nil
+                || (listed[node.name] == nil && node.hasImages(references)
+                    && (images[0].pullSecrets.isEmpty || replicas[node.name] != nil))
         }
-        guard !isCovered else { return [:] }
-        let eligible: [NodeRecord] = state.sortedNodes.filter {
-            $0.warmImageSpace != nil && isEligible($0)
-        }
-        let roomy: [NodeRecord] = eligible.filter { node in
+        func hasRoom(_ node: NodeRecord) -> Bool {
             let missing: Int64 = images.filter { node.images[$0.reference] == nil }
                 .reduce(0) { $0 + $1.diskBytes }
             let count: Int = state.failover.warmImages[node.name]?.count ?? 0
-            return missing <= node.warmImageSpace ?? 0
+            return missing <= node.warmImageSpace ?? -1
                 && (count < workloadsMax || listed[node.name] != nil)
         }
-        let chosen: NodeRecord? =
-            roomy.first { listed[$0.name] != nil }
-            ?? roomy.first { replicas[$0.name] != nil || $0.hasImages(references) }
-            ?? pinning.best(of: roomy)
-        if let chosen { return [chosen.name: images] }
-        if !eligible.isEmpty {
+        for tier in pinning.tiers {
+            if tier.contains(where: { covers($0) && isEligible($0) }) { return [:] }
+            let chosen: NodeRecord? =
+                tier.first { listed[$0.name] != nil && hasRoom($0) && isEligible($0) }
+                ?? tier.first { $0.hasImages(references) && hasRoom($0) && isEligible($0) }
+                ?? pinning.best(of: tier.filter { hasRoom($0) && isEligible($0) })
+            if let chosen { return [chosen.name: images] }
+        }
+        if state.sortedNodes.contains(where: { $0.warmImageSpace != nil && isEligible($0) }) {
             result.events.append(
                 EventDraft(
                     about: pod.key, uid: pod.uid, isWarning: true, reason: "ImageNotWarm",

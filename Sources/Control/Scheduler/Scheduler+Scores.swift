@@ -12,8 +12,10 @@ extension Scheduler {
     /// Where a successor is sure to start: on the Node that it was created for, where its
     /// predecessor ran, or where its images are. All of the Nodes for other Pods.
     static func preferred(
-        among positions: [Int], for pod: PodRecord, in table: NodeTable
+        among positions: [Int], for pod: PodRecord, _ topology: TopologyRules,
+        in state: ClusterState
     ) -> [Int] {
+        let table: NodeTable = state.nodeTable
         guard let origin = pod.failover.origin else { return positions }
         // A Pod may tolerate the taints of the very Node that it is to leave.
         let ready: [Int] = positions.filter {
@@ -23,7 +25,11 @@ extension Scheduler {
             return [home]
         }
         let images: [String] = pod.pod.images.map(\.reference)
-        let warm: [Int] = ready.filter { table.nodes[$0].hasImages(images) }
+        // Only `Respread` makes up for a bad place, so other Pods take none to save a pull.
+        let candidates: [Int] =
+            FailoverClass(of: pod, in: state).policy == .replace
+            ? ready : tiers(of: ready, for: pod, topology, in: state).first ?? []
+        let warm: [Int] = candidates.filter { table.nodes[$0].hasImages(images) }
         return [warm, ready].first { !$0.isEmpty } ?? positions
     }
 
@@ -33,16 +39,43 @@ extension Scheduler {
         of positions: [Int], for pod: PodRecord, _ topology: TopologyRules, in state: ClusterState
     ) -> Int? {
         guard positions.count > 1 else { return positions.first }
-        let (nodes, loads) = (state.nodeTable.nodes, state.nodeTable.loads)
+        let loads = state.nodeTable.loads
         let request: NodeTable.Amounts = NodeTable.Amounts(pod.requests)
         let scored: NodeTable.Amounts = NodeTable.Amounts(NodeLedger.scored(pod.requests))
         var scores: [Int64] = positions.map {
             load(loads[$0], adding: scored) + balance(loads[$0], adding: request)
         }
+        let images: [Int64] = ImageRules.scores(of: positions, for: pod, in: state.nodeTable)
+        for (index, value) in images.enumerated() { scores[index] += value }
+        addPreferences(to: &scores, of: positions, for: pod, topology, in: state)
+        var best: Int = 0
+        for index in positions.indices where scores[index] >= scores[best] {
+            let isEmptier: Bool = loads[positions[index]].pods < loads[positions[best]].pods
+            if scores[index] > scores[best] || isEmptier { best = index }
+        }
+        return positions[best]
+    }
+
+    /// The Nodes in groups that the Pod likes equally, its favourites first. Unlike ``best``, this
+    /// does not change with the Nodes' load and images.
+    static func tiers(
+        of positions: [Int], for pod: PodRecord, _ topology: TopologyRules, in state: ClusterState
+    ) -> [[Int]] {
+        var scores: [Int64] = Array(repeating: 0, count: positions.count)
+        addPreferences(to: &scores, of: positions, for: pod, topology, in: state)
+        return Dictionary(grouping: positions.indices) { scores[$0] }.sorted { $0.key > $1.key }
+            .map { $0.value.map { positions[$0] } }
+    }
+
+    /// Soft taints, preferred affinity and topology spread.
+    private static func addPreferences(
+        to scores: inout [Int64], of positions: [Int], for pod: PodRecord,
+        _ topology: TopologyRules, in state: ClusterState
+    ) {
+        let (nodes, loads) = (state.nodeTable.nodes, state.nodeTable.loads)
         func add(_ weight: Int64, _ values: [Int64]) {
             for (index, value) in values.enumerated() { scores[index] += weight * value }
         }
-        add(1, ImageRules.scores(of: positions, for: pod, in: state.nodeTable))
         if positions.contains(where: { !loads[$0].isOpen }) {
             let tolerations: [Toleration] = pod.pod.tolerations
             let disliked: [Int64] = positions.map {
@@ -62,12 +95,6 @@ extension Scheduler {
             let least: Int64 = welcome.min() ?? 0
             add(Weight.podAffinity, shares(welcome.map { $0 - least }))
         }
-        var best: Int = 0
-        for index in positions.indices where scores[index] >= scores[best] {
-            let isEmptier: Bool = loads[positions[index]].pods < loads[positions[best]].pods
-            if scores[index] > scores[best] || isEmptier { best = index }
-        }
-        return positions[best]
     }
 
     /// 0 for none, 100 for the most of all.

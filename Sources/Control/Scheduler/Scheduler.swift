@@ -173,7 +173,7 @@ package enum Scheduler: Controller {
         where table.positions[chosen].map(feasible.contains) ?? false {
             return .node(chosen)
         }
-        let preferred: [Int] = preferred(among: feasible, for: pod, in: table)
+        let preferred: [Int] = preferred(among: feasible, for: pod, topology, in: state)
         if let best = best(of: preferred, for: pod, topology, in: state) {
             return .node(table.nodes[best].name)
         }
