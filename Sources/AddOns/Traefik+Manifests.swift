@@ -5,6 +5,8 @@ extension Traefik {
     private static let namespace: String = "kube-system"
     private static let roleName: String = "podmesh:traefik"
     private static let rbacGroup: String = "rbac.authorization.k8s.io"
+    /// Not 8080, which Traefik opens by itself for its metrics and API.
+    private static let pingPort: Int64 = 8_079
     /// With the instance, so that the Service selects no Pod of a user's own Traefik.
     private static let labels: JSON = [
         "app.kubernetes.io/name": "traefik", "app.kubernetes.io/instance": "podmesh",
@@ -95,6 +97,8 @@ extension Traefik {
                 "seccompProfile": ["type": "RuntimeDefault"],
             ],
             "containers": [container(surroundings, apiPort)],
+            // The Middleware `buffering` keeps large bodies there.
+            "volumes": [["name": "tmp", "emptyDir": [:]]],
         ]
         // Every cluster starts with both replicas on its first node. This change of the template
         // moves one when the second node joins, which a mere preference would never do.
@@ -131,7 +135,7 @@ extension Traefik {
                 ["name": "KUBERNETES_SERVICE_PORT", "value": .string("\(apiPort)")],
             ],
             "envFrom": [["secretRef": ["name": .string(environment.name), "optional": true]]],
-            "ports": .array(ports + [["name": "ping", "containerPort": 8_080]]),
+            "ports": .array(ports + [["name": "ping", "containerPort": .integer(pingPort)]]),
             // The ping succeeds a moment before the routes are loaded.
             "readinessProbe": [
                 "httpGet": ping, "initialDelaySeconds": 2, "periodSeconds": 5, "timeoutSeconds": 5,
@@ -140,6 +144,7 @@ extension Traefik {
                 "httpGet": ping, "initialDelaySeconds": 10, "failureThreshold": 6,
                 "timeoutSeconds": 5,
             ],
+            "volumeMounts": [["name": "tmp", "mountPath": "/tmp"]],
             "resources": ["requests": ["cpu": "50m", "memory": "64Mi"]],
             "securityContext": [
                 "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true,
@@ -154,7 +159,7 @@ extension Traefik {
             "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
             "--log.level=INFO", "--log.noColor=true",
             "--entryPoints.websecure.http.tls=true",
-            "--entryPoints.ping.address=:8080", "--ping.entryPoint=ping",
+            "--entryPoints.ping.address=:\(pingPort)", "--ping.entryPoint=ping",
             "\(provider).ingressEndpoint.publishedService=\(namespace)/\(name)",
             "\(provider).allowEmptyServices=true", "\(provider).strictPrefixMatching=true",
             // By default the Pods of a dead node get requests for 2 s more, which hang for 30 s.
