@@ -21,6 +21,7 @@ struct StatisticsSummary {
             "memory": [
                 "time": time, "availableBytes": .integer(memory.availableBytes),
                 "usageBytes": .integer(used), "workingSetBytes": .integer(used),
+                "rssBytes": .integer(statistics.residentBytes),
             ],
             "swap": [
                 "time": time, "swapAvailableBytes": .integer(swap.availableBytes),

@@ -141,6 +141,7 @@ struct RuntimeWatch: Sendable {
         facts.reservedMemoryBytes = CephFiles(configuration).reservedMemoryBytes
         facts.runtime.defaultHandler = CrunAppArmor().defaultHandler(for: settings)
         facts.runtime.hasUnprivilegedNetworking = configuration.hasOwnContainerd
+        facts.runtime.hasCDI = settings.hasCDI ?? (Programs.version(in: version).first ?? 0 >= 2)
         // Some file systems report another size each time.
         facts.ephemeralStorageBytes =
             reported.facts?.ephemeralStorageBytes ?? facts.ephemeralStorageBytes

@@ -10,6 +10,7 @@ extension MachineStatistics {
         let memory = fields("/proc/meminfo")
         result.memory.capacityBytes = (memory["MemTotal:"]?.first ?? 0) * 1_024
         result.memory.availableBytes = (memory["MemAvailable:"]?.first ?? 0) * 1_024
+        result.residentBytes = (memory["AnonPages:"]?.first ?? 0) * 1_024
         result.swap.capacityBytes = (memory["SwapTotal:"]?.first ?? 0) * 1_024
         result.swap.availableBytes = (memory["SwapFree:"]?.first ?? 0) * 1_024
         let system = fields("/proc/stat")

@@ -293,7 +293,8 @@ extension PodLifecycle {
                 !claimed.isDevice, let path = claimed.spec["local"]?["path"]?.string
             else { return nil }
             return (
-                ObjectKey(.persistentVolumeClaims, namespace: pod.namespace, name: name), path
+                ObjectKey(.persistentVolumeClaims, namespace: pod.namespace, name: name),
+                claimed.isStaticLocal ? paths.localVolume(claimed.name) : path
             )
         }
     }

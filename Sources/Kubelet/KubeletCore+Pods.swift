@@ -171,6 +171,7 @@ extension KubeletCore {
             if operation.changesRuntime { relist.touch(uid) }
             queue.add(ticket, request, for: operation)
             if case .pullImage(let image, _) = request {
+                operations[ticket]?.image = image
                 let name: String = ImageReference.listed(image)
                 warmer.onPodPull(isPresent: node.images.contains { $0.isListed(as: name) }, at: now)
             }

@@ -100,6 +100,9 @@ extension KubeletCore {
             let document: Node? = node.document
             return withCSI(now, &out) { $0.onFinished(ticket, result, document, &$1) }
         }
+        if let image = pending.image, case .failure(let error) = result {
+            warmer.onPullFailed(image, error, at: now)
+        }
         if pending.operation == .runSandbox { startLimit.noteStart(at: now) }
         if pending.operation.changesRuntime { relist.touch(pending.uid) }
         withPod(pending.uid, now, &out) { $0.onFinished(pending.operation, result, &$1) }

@@ -65,6 +65,7 @@ extension KubeletCore {
             if images.uses[image.id] == nil { added = image.id }
             notePulls([(image, pull.secrets)], now, &out)
         case .failure(let error) where !pull.isCancelled:
+            warmer.onPullFailed(pull.image.reference, error, at: now)
             recordOnNode(
                 "ImageNotWarm",
                 "Failed to pull image \"\(pull.image.reference)\" ahead of a failover: "

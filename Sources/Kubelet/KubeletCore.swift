@@ -80,6 +80,8 @@ package struct KubeletCore: Sendable {
     struct PendingOperation: Sendable {
         var uid: String
         var operation: PodOperation
+        /// Of a pull.
+        var image: String?
     }
 
     enum PendingWrite: Sendable {
@@ -224,6 +226,9 @@ package struct KubeletCore: Sendable {
         (wall, wallReadAt) = (time, now)
         guard abs(step.seconds) > 10 else { return false }
         for uid in order { pods[uid]?.volumes.tokenRenewals = [:] }
+        for uid in order where pods[uid]?.hasStartedEarlier == true {
+            withPod(uid, now, &out) { $0.noteActiveDeadline($1) }
+        }
         advanceAll(now, &out)
         return true
     }

@@ -11,4 +11,9 @@ import Testing
         let message = start + #"failed to get sandbox image "pause:1": failed to pull image"#
         #expect(SandboxImage.name(inFailure: message) == name)
     }
+
+    @Test func `containerd 2.3 names it too`() {
+        let message = #"failed to pull image "pause:1": failed to pull and unpack image"#
+        #expect(SandboxImage.name(inFailure: message) == "pause:1")
+    }
 }

@@ -72,6 +72,7 @@ import Testing
         statistics.cpuNanoseconds = 5_000_000_000
         statistics.memory.capacityBytes = 1_000
         statistics.memory.availableBytes = 400
+        statistics.residentBytes = 400
         statistics.swap.capacityBytes = 100
         statistics.swap.availableBytes = 90
         statistics.imageFileSystem.capacityBytes = 500
@@ -109,6 +110,7 @@ import Testing
         #expect(summary["node"]?["startTime"] == "2023-11-14T22:13:19Z")
         #expect(summary["node"]?["cpu"]?["usageNanoCores"]?.integer == 9)
         #expect(summary["node"]?["memory"]?["workingSetBytes"]?.integer == 600)
+        #expect(summary["node"]?["memory"]?["rssBytes"]?.integer == 400)
         #expect(summary["node"]?["swap"]?["swapUsageBytes"]?.integer == 10)
         #expect(summary["node"]?["swap"]?["swapAvailableBytes"]?.integer == 90)
         #expect(summary["pods"]?.array?.count == 1)

@@ -105,6 +105,29 @@ extension JourneyTests {
             }
         }
 
+        @Test func `a local PV's device is formatted only if it is blank`() async throws {
+            let disk = try await cluster.spareDisk(of: "machine-1")
+            let write = "dd of=\(disk) bs=1 count=4 seek=70000 conv=fsync"
+            try await cluster.onHost("echo data | \(write)")
+            try await cluster.apply(
+                """
+                apiVersion: v1
+                kind: PersistentVolume
+                metadata: {name: disk}
+                spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
+                  storageClassName: disk, local: {path: \(disk)},
+                  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [
+                    {key: kubernetes.io/hostname, operator: In, values: [machine-1]}]}]}}}
+                """)
+            try await cluster.createClaim("disk", "storageClassName: disk")
+            async let first: Void = cluster.run("touch /data/file", using: "disk", on: "machine-1")
+            try await cluster.waitForEvent("FailedMount", saying: "if its data may go, run")
+            try await cluster.onHost("head -c 99999 \(disk) | grep -a data; \(write) </dev/zero")
+            try await first
+            try await cluster.run("ls /data/file /data/lost+found", using: "disk", on: "machine-1")
+            try await cluster.shell("machine-1", "! grep '^\(disk) ' /proc/mounts")
+        }
+
         @Test func `volumes are at the kubelet's paths, and their data outlives them`() async throws
         {
             try await cluster.apply(

@@ -40,6 +40,10 @@ import Testing
 
     private let local: JSON = ["local": ["path": "/srv/pv"]]
 
+    private func path(in pod: String, _ world: World) -> String {
+        "\(world.configuration.podRoot)/uid-\(pod)/volumes/kubernetes.io~local-volume/pv"
+    }
+
     private func affinity(to machine: String) -> JSON {
         let expression: JSON = [
             "key": "kubernetes.io/hostname", "operator": "In", "values": [.string(machine)],
@@ -59,9 +63,18 @@ import Testing
         let isHere = machine == "machine-1"
         #expect(world.pod("web")?.isReady == isHere)
         #expect(world.events.contains { $0 == ("FailedMount", expected) } == !isHere)
-        #expect(
-            world.runtime.preparations.contains(.hostPath(path: "/srv/pv", type: "Directory"))
-                == isHere)
+        let mount = LocalMount(source: "/srv/pv", path: path(in: "web", world))
+        #expect(world.runtime.preparations.contains(.localVolume(mount)) == isHere)
+    }
+
+    @Test(arguments: [true, false])
+    func `a Pod that only reads a local device never formats it`(isReadOnly: Bool) {
+        let world = world(["local": ["path": "/dev/x", "fsType": "xfs"], "mountOptions": ["sync"]])
+        world.apply(pod("web", isReadOnly: isReadOnly))
+        world.run(for: .seconds(2))
+        var mount = LocalMount(source: "/dev/x", path: path(in: "web", world))
+        (mount.fileSystem, mount.options, mount.mayFormat) = ("xfs", ["sync"], !isReadOnly)
+        #expect(world.runtime.preparations.contains(.localVolume(mount)))
     }
 
     @Test func `a volume for one Pod is mounted for the next when that one is gone`() {
@@ -114,7 +127,8 @@ import Testing
         #expect(groups().isEmpty)
         world.delete("reader")
         world.run(for: .seconds(2))
-        let first = PreparationStep.group(path: "/srv/pv", group: 1_000, onlyOnMismatch: false)
+        let first = PreparationStep.group(
+            path: path(in: "one", world), group: 1_000, onlyOnMismatch: false)
         let groupsByName: KeyValuePairs<String, Int64> = ["one": 1_000, "same": 1_000, "two": 2_000]
         for (name, group) in groupsByName {
             world.apply(pod(name, group: group))
@@ -136,13 +150,12 @@ import Testing
 
     @Test func `only what lies behind a local volume is measured`() {
         let claim = ObjectKey(.persistentVolumeClaims, namespace: "default", name: "data")
-        for (volume, expected) in [
-            (local, [claim: "/srv/pv"]), (["hostPath": ["path": "/srv/pv"]], [:]),
-        ] as [(JSON, [ObjectKey: String])] {
+        for volume in [local, ["hostPath": ["path": "/srv/pv"]]] {
             let world = world(volume)
             world.apply(pod("web"))
             world.run(for: .seconds(15))
-            #expect(world.measuredClaims == expected)
+            #expect(
+                world.measuredClaims == (volume == local ? [claim: path(in: "web", world)] : [:]))
         }
     }
 

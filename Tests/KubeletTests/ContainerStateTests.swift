@@ -195,6 +195,19 @@ import Testing
         #expect(!world.runtime.containers.values.contains { $0.state.phase == .running })
     }
 
+    @Test func `the active deadline of a Pod from before the boot follows a clock step`() {
+        let world = World()
+        world.apply(pod([:], spec: ["activeDeadlineSeconds": 3_600]))
+        world.run(for: .seconds(20))
+        world.clockStep = .minutes(-100_000)
+        world.restartDaemon()
+        world.run(for: .seconds(10))
+        #expect(world.pod("web")?.phase == "Running")
+        world.clockStep = .minutes(70)
+        world.run(for: .seconds(10))
+        #expect(world.pod("web")?.status["reason"] == "DeadlineExceeded")
+    }
+
     @Test func aPodOutOfTimeIsUnreadyAtOnceAndSaysWhyWhenItHasEnded() {
         let world = World()
         world.runtime.behaviours["web"] = .init(ignoresTerm: true)

@@ -5,10 +5,13 @@ import Objects
 import Testing
 
 @Suite struct DeviceTests {
+    typealias Choice = Result<[String], RuntimeError>
+
     private let world = World()
 
-    private func offer(_ health: [String: Bool]) {
-        let plugin = DevicePlugin(socket: "/s", needsPreStart: false, health: health)
+    private func offer(_ health: [String: Bool], hasPreferences: Bool = false) {
+        var plugin = DevicePlugin(socket: "/s", needsPreStart: false, health: health)
+        plugin.hasPreferences = hasPreferences
         world.send(.devicePlugin(resource: "example.com/gpu", plugin))
         world.run(for: .seconds(3))
     }
@@ -83,5 +86,22 @@ import Testing
         world.run(for: .seconds(2))
         start("one")
         #expect(grants == ["one:"])
+    }
+
+    @Test func `Pods that start together each get what the plugin prefers`() {
+        offer(["a": true, "b": true, "c": true, "d": false], hasPreferences: true)
+        for name in ["one", "two"] {
+            world.apply(makePod(name, spec: ["containers": [container(name)]]))
+        }
+        world.run(for: .seconds(2))
+        #expect(grants == ["one:c", "two:b"])
+    }
+
+    @Test(arguments: [.success(["d", "x"]), .failure(RuntimeError(.other, "no"))] as [Choice])
+    func `a plugin's bad preference is ignored`(choice: Choice) {
+        world.runtime.preferDevices = { _, _ in choice }
+        offer(["a": true, "b": true, "d": false], hasPreferences: true)
+        start("one")
+        #expect(grants == ["one:a"])
     }
 }

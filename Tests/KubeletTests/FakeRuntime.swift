@@ -78,6 +78,10 @@ struct FakeRuntime {
     var preparations: [PreparationStep] = []
     /// Why the disk takes nothing.
     var preparationError: RuntimeError?
+    /// What a device plugin chooses, given the free devices and their number.
+    var preferDevices: ([String], Int) -> Result<[String], RuntimeError> = {
+        .success($0.suffix($1))
+    }
     var trace: [String] = []
     var nextID = 0
     var nextAddress = 5
@@ -177,6 +181,8 @@ struct FakeRuntime {
             return .success(.http(statusCode: httpStatus, body: []))
         case .statistics:
             return .success(.statistics(statistics))
+        case .preferredDevices(_, let ids, let count):
+            return preferDevices(ids, count).map(RuntimeResponse.devices)
         case .listImages:
             return .success(
                 .images(
@@ -266,6 +272,7 @@ struct FakeRuntime {
                 directories.insert(path)
                 for entry in entries { files["\(path)/\(entry.path)"] = entry.content }
             case .nfs(_, let path, _): directories.insert(path)
+            case .localVolume(let mount): directories.insert(mount.path)
             case .hostPath, .subPath, .group, .kubeletDirectory: break
             }
         }

@@ -89,6 +89,22 @@ import Testing
         #expect(world.runtime.images.contains(Self.app))
     }
 
+    @Test(arguments: [true, false])
+    func `a registry that responds 429 is left alone for an hour`(isToPod: Bool) {
+        let world = world()
+        let elsewhere = "mirror.example.com/app:1"
+        world.runtime.registry.insert(elsewhere)
+        world.runtime.pullError = RuntimeError(.other, "unexpected status: 429 Too Many Requests")
+        if isToPod { start(isSuccessor: false, in: world) } else { list([Self.app], in: world) }
+        world.forceDelete("web")
+        world.runtime.pullError = nil
+        list([Self.other, elsewhere], in: world)
+        world.run(for: .minutes(55))
+        #expect(world.runtime.images == ["busybox", elsewhere])
+        world.run(for: .minutes(10))
+        #expect(world.runtime.images.contains(Self.other))
+    }
+
     @Test func `an image that is no longer listed goes, unless a Pod uses it`() {
         let world = world()
         list([Self.app, Self.other], in: world)

@@ -82,7 +82,8 @@ final class World {
     private var isOnlyVoter = false
 
     static let start = WallTime(seconds: 1_800_000_000)
-    var wall: WallTime { Self.start + (now - .zero) }
+    var clockStep = Span.zero
+    var wall: WallTime { Self.start + (now - .zero) + clockStep }
 
     /// Without an API nobody says which Pods there are, until ``tellPods()`` does.
     init(hasAPI: Bool = true, _ adjust: (inout KubeletConfiguration) -> Void = { _ in }) {

@@ -11,7 +11,7 @@ struct DevicePluginClient: Sendable {
 
     /// Reports each list of devices, until the plugin goes away.
     func watch(_ report: @escaping @Sendable (DevicePlugin) -> Void) async throws {
-        let needsPreStart: Bool = try await call("GetDevicePluginOptions").number(1) != 0
+        let options: WireMessage = try await call("GetDevicePluginOptions")
         try await withPluginConnection(to: socket) { client in
             try await client.serverStreaming(
                 request: ClientRequest(message: WireMessage()),
@@ -21,11 +21,22 @@ struct DevicePluginClient: Sendable {
             ) { response in
                 for try await list in response.messages {
                     let health: [String: Bool] = list.map(1).mapValues { $0 == "Healthy" }
-                    report(
-                        DevicePlugin(socket: socket, needsPreStart: needsPreStart, health: health))
+                    var plugin: DevicePlugin = DevicePlugin(
+                        socket: socket, needsPreStart: options.number(1) != 0, health: health)
+                    plugin.hasPreferences = options.number(2) != 0
+                    report(plugin)
                 }
             }
         }
+    }
+
+    func choose(_ count: Int, among ids: [String]) async throws -> [String] {
+        var (container, request): (WireMessage, WireMessage) = (WireMessage(), WireMessage())
+        for id in ids { container.append(1, id) }
+        container.append(3, UInt64(count))
+        request.append(1, container.bytes)
+        return try await call("GetPreferredAllocation", request).message(1).messages(1)
+            .map { String(decoding: $0.bytes, as: UTF8.self) }
     }
 
     /// Returns a `ContainerAllocateResponse`.
@@ -39,9 +50,15 @@ struct DevicePluginClient: Sendable {
         let usesCDI: Bool =
             !response.messages(5).isEmpty
             || response.map(4).keys.contains { $0.hasBytePrefix("cdi.k8s.io/") }
-        guard grant.hasCDI || !usesCDI else {
+        // NVIDIA's plugin sets a variable to "void" when it relies on CDI.
+        let hasOtherMeans: Bool =
+            !response.messages(2).isEmpty || !response.messages(3).isEmpty
+            || response.map(1).values.contains { $0 != "void" }
+        guard grant.hasCDI || !usesCDI || hasOtherMeans else {
             throw Kubelet.RuntimeError(
-                .other, "CDI needs containerd 1.7; upgrade it, or turn CDI off in the plugin")
+                .other,
+                "the plugin relies on CDI; use containerd 1.7 or newer with enable_cdi = true, or "
+                    + "turn CDI off in the plugin")
         }
         if grant.plugin.needsPreStart { _ = try await call("PreStartContainer", ids) }
         return response

@@ -49,6 +49,7 @@ enum PodFiles {
             try FileSet(path: path, files: files, group: group).install()
         case .nfs(let source, let path, let options):
             try mountRemote(source, at: path, options: options)
+        case .localVolume(let mount): try LocalVolume(mount).prepare()
         case .hostPath(let path, let type):
             try HostPath.check(path, type: type)
         case .emptyDirectory(let path, let group):

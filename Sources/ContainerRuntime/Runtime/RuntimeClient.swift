@@ -147,7 +147,7 @@ package final class RuntimeClient: Sendable {
             .build
         case .execSync(_, _, let timeout): timeout > longestCommand ? .wait : .command
         case .stopSandbox, .stopContainer, .signalContainer, .httpGet, .tcpConnect, .grpcHealth,
-            .prepare, .removePodDirectory, .mountImage, .configureCgroups, .csi:
+            .prepare, .removePodDirectory, .mountImage, .configureCgroups, .csi, .preferredDevices:
             .wait
         case .pullImage, .warmImage: .pull
         }
@@ -177,8 +177,7 @@ package final class RuntimeClient: Sendable {
             try await startContainer(id, before: before, options)
         case .stopContainer(let id, let grace):
             try await stopContainer(id, graceSeconds: grace, options)
-        case .signalContainer(let id, let signal):
-            try await self.signal(id, signal, options)
+        case .signalContainer(let id, let signal): try await self.signal(id, signal, options)
         case .updateResources(let id, let resources):
             try await updateResources(id, resources, options)
         case .removeContainer(let id, let logs):
@@ -189,8 +188,7 @@ package final class RuntimeClient: Sendable {
             return .state(try await listState(podLogRoot: podLogRoot, options))
         case .execSync(let id, let command, let timeout):
             return try await execSync(id, command, timeout, options)
-        case .httpGet(let action):
-            return try await HTTPProbe.get(action)
+        case .httpGet(let action): return try await HTTPProbe.get(action)
         case .tcpConnect(let host, let port, let timeout):
             try await HTTPProbe.connect(host: host, port: port, timeout: timeout)
         case .grpcHealth(let host, let port, let service, let timeout):
@@ -223,6 +221,8 @@ package final class RuntimeClient: Sendable {
             }
         case .readTail(let path, let limit):
             return .bytes(try await onBlockingThread { try PodFiles.tail(of: path, limit: limit) })
+        case .preferredDevices(let socket, let ids, let count):
+            return .devices(try await DevicePluginClient(socket: socket).choose(count, among: ids))
         case .csi(let call):
             return try await CSIClient(.init(), deadline: deadline, builtIn: driver).perform(call)
         }

@@ -13,6 +13,8 @@ package struct RuntimeSettings: Sendable, Equatable {
     package var runcHandler: String?
     /// Nil where containerd does not report it.
     package var sandboxImage: String?
+    /// Nil where containerd does not report it: before 1.7 it lacks CDI, and from 2 on has it.
+    package var hasCDI: Bool?
     package var pluginDirectories: [String] = []
     package var cniConfigurationDirectory: String = ""
 
@@ -38,6 +40,7 @@ package struct RuntimeSettings: Sendable, Equatable {
             runcHandler = "runc"
         }
         sandboxImage = json["sandboxImage"]?.string.flatMap { $0.isEmpty ? nil : $0 }
+        hasCDI = json["enableCDI"]?.bool
         let directories: [JSON] =
             (json[path: ["cni", "binDirs"]]?.array ?? []) + [
                 json[path: ["cni", "binDir"]] ?? .null

@@ -18,7 +18,7 @@ package struct SandboxImage: Sendable {
     /// start of an error counts, because the rest may quote a Pod.
     package static func name(inFailure message: String) -> String? {
         message.prefixMatch(
-            of: /(?:failed to start sandbox "\w+": )?failed to get sandbox image "([^"]+)"/
+            of: /(?:failed to start sandbox "\w+": )?failed to (?:get sandbox|pull) image "([^"]+)"/
         ).map { String($0.1) }
     }
 

@@ -149,6 +149,8 @@ package enum PreparationStep: Sendable, Equatable {
     case fileSet(path: String, files: [VolumeFile], group: Int64?)
     /// Mounts a folder of an NFS server (`server:/folder`), once.
     case nfs(source: String, path: String, options: [String])
+    /// Links to a directory, or mounts a block device, once.
+    case localVolume(LocalMount)
     /// Checks, or makes, a `hostPath` by its type (`v1.HostPathType`, such as
     /// `DirectoryOrCreate`); fails with ``RuntimeError/Code/invalidArgument`` and Kubernetes'
     /// words, such as `hostPath type check failed: /x is not a directory`.
@@ -170,6 +172,7 @@ package enum PreparationStep: Sendable, Equatable {
             .file(let path, _, _), .record(let path, _), .touch(let path, _),
             .fileSet(let path, _, _), .nfs(_, let path, _), .hostPath(let path, _):
             [path]
+        case .localVolume(let mount): [mount.source, mount.path]
         case .subPath(let volume, _, let target, _): [volume, target]
         case .kubeletDirectory(let uid, let volumes): [uid] + volumes.flatMap { [$0.key, $0.value] }
         }

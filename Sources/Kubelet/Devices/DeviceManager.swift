@@ -11,10 +11,18 @@ struct DeviceManager: Sendable {
     /// Device IDs by resource.
     private typealias Reservation = [String: [String]]
 
+    /// What a plugin was offered for a Pod, and its choice once that has come.
+    private struct Preference: Sendable {
+        let offered: [String]
+        var ids: [String]?
+    }
+
     /// Those that are connected, by resource.
     var plugins: [String: DevicePlugin] = [:]
     /// By the Pod's UID.
     private var reservations: [String: Reservation] = [:]
+    /// By the Pod's UID and the resource.
+    private var preferences: [String: [String: Preference]] = [:]
 
     /// The value of ``PodLabels/devices`` for a Pod's sandbox.
     func annotation(of uid: String) -> String? {
@@ -38,20 +46,54 @@ struct DeviceManager: Sendable {
         }
     }
 
+    private func demands(of pod: Pod) -> [(resource: String, count: Int)] {
+        Set((pod.initContainers + pod.containers).flatMap(\.limits.keys)).sorted()
+            .filter { $0.containsBytes("/") }.map { ($0, Int(NodeFit.request($0, pod))) }
+            .filter { $1 > 0 }
+    }
+
+    /// The healthy ones that no Pod has.
+    private func free(_ resource: String) -> [String] {
+        Set((plugins[resource]?.health ?? [:]).filter(\.value).keys)
+            .subtracting(reserved(resource)).sorted()
+    }
+
+    /// What to ask a plugin before ``reserve(for:on:)``. It is asked again if another Pod has taken
+    /// its choice meanwhile.
+    mutating func question(for pod: Pod) -> (resource: String, request: RuntimeRequest)? {
+        guard plugins.values.contains(where: \.hasPreferences) else { return nil }
+        for (resource, count) in demands(of: pod) where reservations[pod.uid]?[resource] == nil {
+            let free: [String] = free(resource)
+            guard let plugin = plugins[resource], plugin.hasPreferences, free.count >= count
+            else { continue }
+            let known: Preference? = preferences[pod.uid]?[resource]
+            if known?.ids?.allSatisfy(free.contains) == true { continue }
+            if known == nil || known?.ids != nil {
+                preferences[pod.uid, default: [:]][resource] = Preference(offered: free)
+            }
+            return (resource, .preferredDevices(socket: plugin.socket, among: free, count: count))
+        }
+        return nil
+    }
+
+    mutating func prefer(_ ids: [String], of resource: String, for uid: String) {
+        let offered: [String] = preferences[uid]?[resource]?.offered ?? []
+        preferences[uid]?[resource]?.ids = offered.filter(ids.contains)
+    }
+
     /// Chooses the devices for a Pod's next sandbox, its former ones first. Returns why it cannot.
     mutating func reserve(for pod: Pod, on node: Node?) -> String? {
         var reservation: Reservation = [:]
-        let names: [String] = (pod.initContainers + pod.containers).flatMap(\.limits.keys)
-        for resource in Set(names).sorted() where resource.containsBytes("/") {
-            let count: Int = Int(NodeFit.request(resource, pod))
-            guard count > 0 else { continue }
+        for (resource, count) in demands(of: pod) {
             guard let plugin = plugins[resource] else {
                 if node?.deviceResources.contains(resource) == false { continue }
                 return Self.absence(of: resource)
             }
-            let free: [String] = Set(plugin.health.keys).subtracting(reserved(resource)).sorted()
-            let usable: [String] = ((reservations[pod.uid]?[resource] ?? []) + free)
-                .filter { plugin.health[$0] == true }
+            let liked: Set<String> = Set(preferences[pod.uid]?[resource]?.ids ?? [])
+            let free: [String] = free(resource)
+            let usable: [String] =
+                (reservations[pod.uid]?[resource] ?? []).filter { plugin.health[$0] == true }
+                + free.filter(liked.contains) + free.filter { !liked.contains($0) }
             guard usable.count >= count else {
                 return "the Pod needs \(count) of \(resource), but \(usable.count) are healthy and "
                     + "free; see the device plugin's log"
@@ -64,6 +106,7 @@ struct DeviceManager: Sendable {
 
     mutating func release(_ uid: String) {
         if reservations[uid] != nil { reservations[uid] = nil }
+        if preferences[uid] != nil { preferences[uid] = nil }
     }
 
     /// A container's share of its Pod's devices. Those of an init container go to the next one.
@@ -84,8 +127,7 @@ struct DeviceManager: Sendable {
                 DeviceGrant(
                     resource: resource, plugin: plugin,
                     ids: Array(ids.dropFirst(taken).prefix(count(container))),
-                    hasCDI: !machine.containerRuntimeVersion.trimmingPrefix("containerd://")
-                        .trimmingPrefix("v").hasBytePrefix("1.6")))
+                    hasCDI: machine.runtime.hasCDI))
         }
         return grants
     }

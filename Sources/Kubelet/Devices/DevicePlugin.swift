@@ -6,6 +6,8 @@ import Objects
 package struct DevicePlugin: Sendable, Equatable {
     package let socket: String
     package let needsPreStart: Bool
+    /// Whether it responds to `GetPreferredAllocation`.
+    package var hasPreferences: Bool = false
     /// Whether each device is healthy, by its ID.
     let health: [String: Bool]
 
@@ -21,7 +23,7 @@ package struct DeviceGrant: Sendable, Equatable {
     package let resource: String
     package let plugin: DevicePlugin
     package let ids: [String]
-    /// A runtime without CDI would start the container without the device.
+    /// A runtime without CDI ignores what the plugin says in those terms.
     package let hasCDI: Bool
 }
 

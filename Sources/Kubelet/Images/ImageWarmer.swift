@@ -33,6 +33,8 @@ struct ImageWarmer: Sendable {
     /// Time for `imagePullPolicy: Always` to find that a tag has not changed. Otherwise a frequent
     /// CronJob would keep a large image from ever arriving.
     private static let tagCheckTime: Span = .seconds(2)
+    /// What a registry still allows is left to Pods.
+    private static let rateLimitPause: Span = .minutes(60)
 
     private let limits: KubeletLimits
     private(set) var wanted: [WarmImage] = []
@@ -42,6 +44,8 @@ struct ImageWarmer: Sendable {
     /// Something has changed that may let a pull begin.
     var isStale: Bool = false
     private var retries: [String: (delay: Span, at: Instant)] = [:]
+    /// Until when nothing is pulled from a registry, by its host.
+    private var pauses: [String: Instant] = [:]
     /// When each image that it has pulled was last wanted, by ID.
     private var owned: [String: Instant] = [:]
     /// What was pulled since the disk was last measured.
@@ -64,6 +68,18 @@ struct ImageWarmer: Sendable {
     mutating func onPodPull(isPresent: Bool, at now: Instant) {
         guard pull != nil else { return }
         deadline = min(deadline ?? .distantFuture, isPresent ? now + Self.tagCheckTime : now)
+    }
+
+    /// Of any pull of this node.
+    mutating func onPullFailed(_ image: String, _ error: RuntimeError, at now: Instant) {
+        guard error.code != .imageNameInvalid, error.message.containsBytes("429 Too Many Requests")
+        else { return }
+        pauses = pauses.filter { $0.value > now }
+        pauses[Self.registry(of: image)] = now + Self.rateLimitPause
+    }
+
+    private static func registry(of image: String) -> String {
+        String(ImageReference.repository(image).prefix(beforeByte: "/"))
     }
 
     /// - Parameter id: of the image, if the pull has added it to the node.
@@ -134,9 +150,9 @@ struct ImageWarmer: Sendable {
     ) -> RuntimeRequest? {
         let space: Int64 = space(view)
         for image in wanted where retries[image.reference].map({ $0.at <= now }) ?? true {
-            guard image.secretKeys.allSatisfy({ view.sources.documents[$0] != nil }) else {
-                continue
-            }
+            guard pauses[Self.registry(of: image.reference)] ?? now <= now,
+                image.secretKeys.allSatisfy({ view.sources.documents[$0] != nil })
+            else { continue }
             let name: String = image.reference
             let secrets: Set<String> = PullCredentials.secrets(
                 for: name, pod: image.user, sources: view.sources)

@@ -28,6 +28,7 @@ extension PodLifecycle {
         _ sandboxes: [SandboxState], _ states: [ContainerState], _ turn: inout PodTurn
     ) {
         startTime = pod.status["startTime"].time
+        hasStartedEarlier = startTime != nil
         noteActiveDeadline(turn)
         if !pod.phase.isEmpty { lastPhase = pod.phase }
         adoptReported(turn)

@@ -11,6 +11,7 @@ extension PodLifecycle {
         guard inFlight.remove(operation) != nil else { return }
         switch operation {
         case .prepareVolumes: onVolumesPrepared(result, &turn)
+        case .preferDevices(let resource): onDevicesPreferred(resource, result, &turn)
         case .runSandbox: onSandboxRun(result, &turn)
         case .stopSandbox(let id): onSandboxStopped(id, result, &turn)
         case .removeSandbox(let id): onSandboxRemoved(id, result, &turn)
@@ -100,11 +101,24 @@ extension PodLifecycle {
         let named = pod.volumes.first { volume in
             guard let location = try? paths.location(of: volume, in: pod, turn.sources)
             else { return false }
-            return message.contains(location.path)
+            let claimed = try? ClaimedVolume.find(volume, of: pod, in: turn.sources)
+            return message.contains(location.path) || claimed?.path.map(message.contains) == true
         }
         guard let volume = named ?? pod.volumes.first else { return paths.directory }
         let claimed = try? ClaimedVolume.find(volume, of: pod, in: turn.sources)
         return claimed?.name ?? volume["name"]?.string ?? ""
+    }
+
+    /// The plugin's preference is only advice, so the Pod starts without it too.
+    private func onDevicesPreferred(
+        _ resource: String, _ result: Result<RuntimeResponse, RuntimeError>, _ turn: inout PodTurn
+    ) {
+        var ids: [String] = []
+        if case .success(.devices(let preferred)) = result { ids = preferred }
+        if case .failure(let error) = result {
+            turn.warn("DevicePluginFailed", "GetPreferredAllocation of \(resource): \(error)")
+        }
+        turn.devices.prefer(ids, of: resource, for: uid)
     }
 
     private mutating func onSandboxRun(

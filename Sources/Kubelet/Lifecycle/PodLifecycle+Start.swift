@@ -227,6 +227,9 @@ extension PodLifecycle {
             guard stage == .active, turn.lease.isHeld, turn.hasRoom, volumes.missing == nil,
                 turn.isNetworkReady || pod.usesHostNetwork, areCSIVolumesReady(turn)
             else { break }
+            if let (resource, request) = turn.devices.question(for: pod) {
+                return send(.preferDevices(resource: resource), request, &turn)
+            }
             if let fault = sandboxFault(turn) ?? turn.devices.reserve(for: pod, on: turn.node) {
                 noteFailedSandbox(fault, &turn)
                 break

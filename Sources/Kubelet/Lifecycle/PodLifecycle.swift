@@ -72,6 +72,8 @@ struct PodLifecycle: Sendable {
     var isRestartedByRule = false
     var startTime: WallTime?
     var activeDeadline: Instant?
+    /// This daemon has not seen the Pod start, so only the wall clock tells its age.
+    var hasStartedEarlier: Bool = false
     var strays = Strays()
     var inFlight: Set<PodOperation> = []
     /// Set when a request ended so that nobody knows whether it took effect.

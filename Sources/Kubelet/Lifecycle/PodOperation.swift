@@ -6,6 +6,7 @@ import Objects
 /// answer concerns one instance, by its identifier too.
 enum PodOperation: Hashable, Sendable {
     case prepareVolumes
+    case preferDevices(resource: String)
     case runSandbox
     case stopSandbox(id: String)
     case removeSandbox(id: String)
@@ -52,7 +53,7 @@ enum PodOperation: Hashable, Sendable {
     var isPatient: Bool {
         switch self {
         case .stop, .hasten, .stopStray, .postStart, .preStop, .probe, .prepareVolumes,
-            .releaseVolumes, .removeDirectory:
+            .releaseVolumes, .removeDirectory, .preferDevices:
             true
         default: false
         }

@@ -48,6 +48,8 @@ package struct MachineStatistics: Sendable, Equatable {
     /// Processor time of the whole machine since its start.
     package var cpuNanoseconds: UInt64 = 0
     package var memory = Memory()
+    /// What processes have of the memory that belongs to no file.
+    package var residentBytes: Int64 = 0
     package var swap = Memory()
     /// The file system of Pods' folders and logs.
     package var nodeFileSystem = FileSystem()

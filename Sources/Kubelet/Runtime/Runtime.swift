@@ -88,6 +88,8 @@ package enum RuntimeRequest: Sendable, Equatable {
     /// The last `limit` bytes of a file → `.bytes`; `.notFound` when there is none.
     case readTail(path: String, limit: Int)
     indirect case csi(CSIRequest)
+    /// `GetPreferredAllocation` of a device plugin → `.devices`.
+    case preferredDevices(socket: String, among: [String], count: Int)
 
     /// After this time the shell gives up and answers ``RuntimeError/Code/deadline``.
     package var timeout: Span {
@@ -124,6 +126,7 @@ package enum RuntimeResponse: Sendable, Equatable {
     /// The name of the status that a gRPC health service answered, such as `SERVING`.
     case health(status: String)
     case bytes([UInt8])
+    case devices([String])
     indirect case plugin(CSIPlugin)
     case fileSystem(MachineStatistics.FileSystem)
 }

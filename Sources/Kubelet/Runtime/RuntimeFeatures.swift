@@ -26,6 +26,8 @@ package struct RuntimeFeatures: Sendable, Equatable {
     /// Whether Pods bind low ports and ping without capabilities, as by default in containerd 2.
     /// The kubelet asks for it, because an upgrade does not restart containerd.
     package var hasUnprivilegedNetworking: Bool = false
+    /// Whether it has the Container Device Interface switched on.
+    package var hasCDI: Bool = false
 
     package init() {}
 

@@ -216,7 +216,7 @@ struct PodVolumes {
         var steps: [PreparationStep] = [
             volume.isProvisionedHere
                 ? .emptyDirectory(path: path, group: nil)
-                : .hostPath(path: path, type: "Directory")
+                : .localVolume(LocalMount(volume, at: location))
         ]
         // Who mounts a volume first decides about its group.
         if let group, !location.isReadOnly, !held.keys.contains(volume.name) {

@@ -35,6 +35,9 @@ struct ClaimedVolume {
 
     var isDevice: Bool { spec["volumeMode"]?.string == "Block" }
 
+    /// An administrator's `local` path, which may be a directory or a device with a file system.
+    var isStaticLocal: Bool { spec["local"] != nil && !isDevice && !isProvisionedHere }
+
     /// Only with no other access mode is it known how the Pod means to use it.
     var isForOnePod: Bool { spec["accessModes"].strings == ["ReadWriteOncePod"] }
 
@@ -127,7 +130,8 @@ extension PodPaths {
                 return VolumeLocation(target, claimed.spec["csi"], isReadOnly: isReadOnly)
             }
             let mounted = claimed.spec["nfs"].map { _ in nfsFolder(claimed.name) }
-            guard let path = claimed.path ?? mounted else { return nil }
+            let local: String? = claimed.isStaticLocal ? localVolume(claimed.name) : nil
+            guard let path = local ?? claimed.path ?? mounted else { return nil }
             return VolumeLocation(
                 path: path, isReadOnly: isReadOnly, isDevice: claimed.isDevice)
         }
@@ -152,6 +156,11 @@ extension PodPaths {
 
     func emptyDirectory(_ name: String) -> String {
         "\(directory)/volumes/kubernetes.io~empty-dir/\(name)"
+    }
+
+    /// See ``PreparationStep/localVolume(_:)``.
+    func localVolume(_ name: String) -> String {
+        "\(directory)/volumes/kubernetes.io~local-volume/\(name)"
     }
 
     private func nfsFolder(_ name: String) -> String {

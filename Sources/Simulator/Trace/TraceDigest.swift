@@ -108,7 +108,7 @@ enum TraceDigest {
             digest.mix(image)
         case .listState, .execSync, .httpGet, .tcpConnect, .prepare, .removePodDirectory,
             .readTail, .grpcHealth, .listImages, .statistics, .rotateLogs, .readVolumeFile,
-            .mountImage, .configureCgroups, .csi, .cancelWarmImage:
+            .mountImage, .configureCgroups, .csi, .cancelWarmImage, .preferredDevices:
             digest.mix(2)
         }
     }

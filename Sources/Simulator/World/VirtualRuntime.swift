@@ -201,7 +201,8 @@ package struct VirtualRuntime: Sendable {
             return .success(.done)
         case .tcpConnect, .removePodDirectory, .rotateLogs, .mountImage, .configureCgroups:
             return .success(.done)
-        case .readTail, .readVolumeFile, .csi: return .failure(RuntimeError(.notFound, "no file"))
+        case .readTail, .readVolumeFile, .csi, .preferredDevices:
+            return .failure(RuntimeError(.notFound, "no file"))
         }
     }
 
@@ -330,7 +331,7 @@ package struct VirtualRuntime: Sendable {
             true
         case .imageStatus, .containerStatus, .listState, .execSync, .httpGet, .tcpConnect,
             .grpcHealth, .readTail, .listImages, .removeImage, .statistics,
-            .rotateLogs, .readVolumeFile, .configureCgroups, .cancelWarmImage:
+            .rotateLogs, .readVolumeFile, .configureCgroups, .cancelWarmImage, .preferredDevices:
             false
         }
     }

@@ -1,4 +1,4 @@
-"""A device plugin for one stick, which is /dev/zero. It registers with each new kubelet."""
+"""A device plugin whose sticks are /dev/zero. It registers with each new kubelet."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -19,7 +19,8 @@ def message(*fields):
 
 
 def list_and_watch(_, context):
-    yield message(message(b"bad", b"Unhealthy")) + message(message(b"good", b"Healthy"))
+    sticks = {b"bad": b"Unhealthy", b"distant": b"Healthy", b"good": b"Healthy"}
+    yield b"".join(message(message(*stick)) for stick in sticks.items())
     while context.is_active():
         time.sleep(0.2)
 
@@ -27,7 +28,9 @@ def list_and_watch(_, context):
 def allocate(request, _):
     variable = message(b"STICK", request[4:])
     mount = message(b"/prepared", b"/var/lib/prepared")
-    return message(message(variable, mount, message(b"/dev/stick", b"/dev/zero", b"rw")))
+    device = message(b"/dev/stick", b"/dev/zero", b"rw")
+    # As Intel's plugin does, it also gives a CDI name.
+    return message(message(variable, mount, device, b"", message(b"example.com/stick=any")))
 
 
 def pre_start(request, _):
@@ -36,7 +39,10 @@ def pre_start(request, _):
 
 
 HANDLERS = {
-    "GetDevicePluginOptions": grpc.unary_unary_rpc_method_handler(lambda *_: b"\x08\x01"),
+    "GetDevicePluginOptions": grpc.unary_unary_rpc_method_handler(lambda *_: b"\x08\x01\x10\x01"),
+    "GetPreferredAllocation": grpc.unary_unary_rpc_method_handler(
+        lambda *_: message(message(b"good"))
+    ),
     "ListAndWatch": grpc.unary_stream_rpc_method_handler(list_and_watch),
     "Allocate": grpc.unary_unary_rpc_method_handler(allocate),
     "PreStartContainer": grpc.unary_unary_rpc_method_handler(pre_start),
