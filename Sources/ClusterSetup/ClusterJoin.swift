@@ -5,6 +5,7 @@ import Gossip
 package import HostSystem
 import NIOCore
 import NIOHTTP1
+import NIOPosix
 import NIOSSL
 package import NodeConfiguration
 import OutboundHTTP
@@ -24,6 +25,8 @@ package struct JoinRequest: Codable, Sendable {
     package var vaultKey: [UInt8]
     /// The newcomer's version; nil from 0.13.
     package var version: String? = Version.text
+    /// Nil from versions before 0.16, which are admitted without the check.
+    package var callback: JoinCallback?
 }
 
 extension JoinRequest {
@@ -71,16 +74,12 @@ package struct ClusterJoin: Sendable {
     package static let authorityPath = "/podmesh/v1/authority"
     package static let joinPath = "/podmesh/v1/join"
 
-    package let configuration: MachineConfiguration
     package let host: String
     package let port: Int
     package let token: JoinToken
 
     /// `server` is `ADDRESS` or `ADDRESS:PORT`.
-    package init(
-        configuration: MachineConfiguration, server: String, token: JoinToken
-    ) throws(ShellError) {
-        self.configuration = configuration
+    package init(server: String, token: JoinToken) throws(ShellError) {
         self.token = token
         let parts = server.splitBytes(separator: ":", omittingEmptySubsequences: false)
         guard let host = parts.first, !host.isEmpty, parts.count <= 2,
@@ -94,18 +93,55 @@ package struct ClusterJoin: Sendable {
         self.port = port
     }
 
-    package func join() async throws(ShellError) {
+    /// Nil from a node of a version before 0.16.
+    package func network() async throws(ShellError) -> ClusterNetwork? {
+        try await network(authorityPEM: fetchAuthority())
+    }
+
+    private func network(authorityPEM: String) async throws(ShellError) -> ClusterNetwork? {
+        let response = try await ask(trusting(authorityPEM), .GET, ClusterNetwork.path, body: [])
+        return try? JSONDecoder().decode(ClusterNetwork.self, from: Data(response.body))
+    }
+
+    /// Before the cluster records a node that could never take part.
+    private func check(
+        _ configuration: MachineConfiguration, against network: ClusterNetwork
+    ) async throws(ShellError) {
+        if let mismatch = network.mismatch(with: configuration) {
+            throw ShellError(.badRequest, "join through \(host):\(port)", underlying: mismatch)
+        }
+        do {
+            try await ClientBootstrap(group: NIOSingletons.posixEventLoopGroup)
+                .connectTimeout(.seconds(5))
+                .connect(host: network.address, port: network.raftPort).get().close()
+        } catch {
+            throw ShellError(
+                .unreachable, "connect to \(network.address) on tcp port \(network.raftPort)",
+                underlying: "\(HTTPClient.reason(of: error)); open that port on \(host), or set"
+                    + " \"address\" in its configuration to one that this machine can reach")
+        }
+    }
+
+    package func join(as configuration: MachineConfiguration) async throws(ShellError) {
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         try directory.checkFree(to: "join a cluster")
         let authorityPEM = try await fetchAuthority()
+        if let network = try await network(authorityPEM: authorityPEM) {
+            try await check(configuration, against: network)
+        }
         let key = MachineKey()
         let mesh = GossipIdentity.generate()
         let vaultKey = GossipIdentity.generate()
-        let request = JoinRequest(
+        var request = JoinRequest(
             name: configuration.name.text, address: configuration.address, tokenID: token.id,
             tokenSecret: token.secret, publicKeyPEM: key.publicKeyPEM,
             meshPublicKey: mesh.publicKey, vaultKey: vaultKey.publicKey)
-        let answer = try await present(request, authorityPEM: authorityPEM)
+        let answer: JoinAnswer = try await JoinCallback(
+            udpPort: UInt16(configuration.mesh.port), tcpPort: UInt16(configuration.raft.port)
+        ).listen(at: configuration.address) { callback throws(ShellError) in
+            request.callback = callback
+            return try await present(request, authorityPEM: authorityPEM)
+        }
         let storageKeys = StorageKeys.make(at: .now)
         try LogDirectory.create(
             configuration.dataDirectory, clusterID: answer.clusterID, voter: nil,
@@ -141,9 +177,7 @@ package struct ClusterJoin: Sendable {
         return meant
     }
 
-    private func present(
-        _ request: JoinRequest, authorityPEM: String
-    ) async throws(ShellError) -> JoinAnswer {
+    private func trusting(_ authorityPEM: String) throws(ShellError) -> TLSConfiguration {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.certificateVerification = .noHostnameVerification
         do {
@@ -152,13 +186,19 @@ package struct ClusterJoin: Sendable {
         } catch {
             throw ShellError(.identity, "read the CA certificate", underlying: "\(error)")
         }
+        return tls
+    }
+
+    private func present(
+        _ request: JoinRequest, authorityPEM: String
+    ) async throws(ShellError) -> JoinAnswer {
         let body: [UInt8]
         do {
             body = Array(try JSONEncoder().encode(request))
         } catch {
             throw ShellError(.badRequest, "encode the join request", underlying: "\(error)")
         }
-        let response = try await ask(tls, .POST, Self.joinPath, body: body)
+        let response = try await ask(trusting(authorityPEM), .POST, Self.joinPath, body: body)
         guard response.code == 200,
             let answer = try? JSONDecoder().decode(JoinAnswer.self, from: Data(response.body))
         else {
@@ -174,7 +214,8 @@ package struct ClusterJoin: Sendable {
     ) async throws(ShellError) -> HTTPClient.Response {
         do {
             let context = try NIOSSLContext(configuration: tls)
-            let client = HTTPClient(target: .tls(host: host, port: port, context: context))
+            let client = HTTPClient(
+                target: .tls(host: host, port: port, context: context), timeout: .seconds(20))
             return try await client.request(
                 method, path, headers: [("content-type", "application/json")], body: body)
         } catch {

@@ -5,6 +5,7 @@ import JSON
 import Kubelet
 import Objects
 import Services
+import Store
 
 /// Connects ``AddressAnnouncer`` to the other cores.
 extension DaemonCore {
@@ -22,7 +23,19 @@ extension DaemonCore {
 
     mutating func onSecondaryAddresses(_ addresses: [SecondaryAddress]) {
         services.secondaryAddresses = addresses
+        if !routes.isLoaded { reloadPinning() }
         reloadLoadBalancer()
+    }
+
+    mutating func notePinning(of key: ObjectKey, _ json: JSON?) {
+        let isUnpinned: Bool? = json.map(ExposedService.init)?.isUnpinned(on: configuration.address)
+        services.setUnpinned(isUnpinned == true, .service(key.namespace, key.name))
+    }
+
+    mutating func reloadPinning() {
+        for (key, json) in objects(in: .resource(group: "", resource: "services")) {
+            notePinning(of: key, json)
+        }
     }
 
     mutating func reloadBalancedAddresses() {

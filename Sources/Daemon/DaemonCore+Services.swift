@@ -32,13 +32,15 @@ extension DaemonCore {
     mutating func updateNetwork(
         _ objects: [(ObjectKey, JSON?)], into out: inout Outbox<DaemonEffect>
     ) {
+        for (key, json) in objects where key.resource == .services { notePinning(of: key, json) }
         guard routes.isLoaded else { return }
         for (key, json) in objects {
             if key == ClusterSettings.key { reloadLoadBalancer() }
             guard key.resource == .nodes else { continue }
             if key.name == configuration.name.text {
-                guard (json.flatMap { Node($0).wireGuard } != nil) == routes.isEncrypting
-                else { return reloadNetwork(into: &out) }
+                guard RouteTable.OwnNode(json) == routes.own else {
+                    return reloadNetwork(into: &out)
+                }
                 reloadLoadBalancer()
             }
             noteNodeZone(key.name, json)
@@ -52,14 +54,15 @@ extension DaemonCore {
     /// Only from a Store that has been current: an older one may lack Nodes, or their WireGuard
     /// keys, and the kernel's routes of the previous run are better.
     mutating func reloadNetwork(into out: inout Outbox<DaemonEffect>) {
-        let own: JSON? = object(ObjectKey(.nodes, name: configuration.name.text))
-        self.routes.isEncrypting = own.flatMap { Node($0).wireGuard } != nil
+        self.routes.own = RouteTable.OwnNode(
+            object(ObjectKey(.nodes, name: configuration.name.text)))
         var routes: [String: PodRoute] = [:]
         for (key, json) in objects(in: .resource(group: "", resource: "nodes")) {
             routes[key.name] = route(json)
             noteNodeZone(key.name, json)
         }
         self.routes.load(routes, into: &out)
+        reloadPinning()
         reloadLoadBalancer()
     }
 
@@ -77,10 +80,25 @@ extension DaemonCore {
             let podCIDR = node.podCIDR.flatMap({ IPv4Network($0) }),
             let gateway = node.internalAddress.flatMap({ IPv4Address($0) })
         else { return nil }
-        let wireGuard: WireGuardEndpoint? = routes.isEncrypting ? node.wireGuard : nil
-        return PodRoute(
-            podCIDR: podCIDR.description, gateway: gateway.description,
-            isTunnelled: wireGuard == nil && !(configuration.neighbours?.contains(gateway) ?? true),
-            wireGuard: wireGuard)
+        let wireGuard: WireGuardEndpoint? = routes.own.isEncrypting ? node.wireGuard : nil
+        let isNear: Bool = configuration.neighbours?.contains(gateway) ?? true
+        let stage: TunnelPeers.Stage = max(
+            routes.own.tunnelPeers[node.name], TunnelPeers(node)[configuration.name.text])
+        var route: PodRoute = PodRoute(
+            podCIDR: podCIDR.description, gateway: gateway.description, wireGuard: wireGuard)
+        route.isProbed = TunnelPeers.isUnderstood(by: node)
+        guard wireGuard == nil else { return route }
+        route.isTunnelled = !isNear || (route.isProbed && stage == .inUse)
+        route.triesTunnel = isNear && route.isProbed && stage == .trial
+        return route
+    }
+
+    /// Nil until this node has a Pod CIDR, and its Store has been current.
+    package var podPaths: PathMonitor.View? {
+        guard let podCIDR = routes.own.podCIDR else { return nil }
+        let peers: [String: PodRoute] = routes.routesByNode.filter { name, route in
+            route.isProbed && MachineName(name).flatMap { gossip[$0] }?.status == .alive
+        }
+        return PathMonitor.View(podCIDR: podCIDR, peers: peers, tunnelPeers: routes.own.tunnelPeers)
     }
 }

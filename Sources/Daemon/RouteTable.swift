@@ -1,4 +1,6 @@
 import Base
+import JSON
+import Objects
 
 /// The routes to the Pods of other nodes, and what the shell has been told about them.
 ///
@@ -8,12 +10,25 @@ import Base
 /// 2. The first set is published even when it is empty, to remove the routes of a previous run.
 ///    After that, only changes are.
 struct RouteTable: Sendable {
-    private var routesByNode: [String: PodRoute] = [:]
+    /// What this node's own Node says, which is what its peers go by, too.
+    struct OwnNode: Equatable, Sendable {
+        let podCIDR: String?
+        /// Whether it has a WireGuard key.
+        let isEncrypting: Bool
+        let tunnelPeers: TunnelPeers
+
+        init(_ json: JSON?) {
+            let node: Node = Node(json ?? [:])
+            (podCIDR, isEncrypting) = (node.podCIDR, node.wireGuard != nil)
+            tunnelPeers = TunnelPeers(node)
+        }
+    }
+
+    private(set) var routesByNode: [String: PodRoute] = [:]
     /// Nil until the Nodes are loaded.
     private var published: [PodRoute]?
     private var isStale: Bool = false
-    /// Whether this node's own Node has a WireGuard key, which is what its peers go by, too.
-    var isEncrypting: Bool = false
+    var own: OwnNode = OwnNode(.none)
 
     var isLoaded: Bool { published != nil }
 

@@ -61,6 +61,12 @@ package struct ServicePublisher: Sendable {
         proxy.secondaryAddresses = open
     }
 
+    mutating func setUnpinned(_ isUnpinned: Bool, _ service: AssignmentKey) {
+        guard proxy.unpinned.contains(service) != isUnpinned else { return }
+        proxy.unpinned.formSymmetricDifference([service])
+        isProxyStale = true
+    }
+
     mutating func setTopologyZone(_ zone: String?, ofNode name: String) {
         if proxy.setZone(zone, ofNode: name) { isProxyStale = true }
     }

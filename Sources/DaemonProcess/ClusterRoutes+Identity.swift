@@ -37,6 +37,22 @@ extension ClusterRoutes {
 
     private static let malformedJoin = StatusError(.badRequest, "malformed join request")
 
+    func confirmReach(of body: [UInt8]) async throws {
+        guard let request = JoinRequest(reading: body), let callback = request.callback else {
+            return
+        }
+        let (address, own): (String, String) = (request.address, configuration.address)
+        guard
+            let port = try await onThreadOfItsOwn({
+                try callback.closedPort(at: address, from: own)
+            })
+        else { return }
+        throw StatusError(
+            .badRequest,
+            "\(configuration.name) cannot reach this node at \(address) on \(port); open that port,"
+                + " or choose another address with --address or \"address\" in the configuration")
+    }
+
     /// Certifies a newcomer. The certificate is handed out only when the cluster has written down
     /// that it did, so that it can be barred.
     func admit(

@@ -21,6 +21,7 @@ import Store
 ///
 ///     GET    authority       the trusted authorities' certificates; anybody may ask
 ///     GET    certificate     this node's gossip certificate; anybody may ask
+///     GET    network         this node's address and the cluster's ranges; anybody may ask
 ///     POST   join            certificates for a newcomer with a good token
 ///
 /// for other machines
@@ -87,6 +88,9 @@ package struct ClusterRoutes: Sendable {
             exchange.respond(
                 code: 200, headers: [("content-type", "application/octet-stream")],
                 body: shell.certificates.withLockedValue { $0.gossip })
+        case (.GET, ClusterNetwork.path):
+            let network: ClusterNetwork = ClusterNetwork(configuration)
+            Self.send(Result { Array(try JSONEncoder().encode(network)) }, to: exchange)
         case (.POST, ClusterJoin.joinPath):
             do throws(StatusError) {
                 let join = try Self.authenticate(request.body, shell.view.withLockedValue { $0 })
@@ -116,11 +120,24 @@ package struct ClusterRoutes: Sendable {
             Self.send(result, to: client.exchange)
             shell.assumeIsolated { $0.cancel(ticket) }
         }
-        do {
-            let join = try Self.authenticate(client.request.body, shell.core.view)
-            try admit(join, with: shell, reply)
-        } catch {
-            reply(.failure(error))
+        let body: [UInt8] = client.request.body
+        shell.jobs.add {
+            let result: Result<Void, any Error>
+            do {
+                result = .success(try await confirmReach(of: body))
+            } catch {
+                result = .failure(error)
+            }
+            shell.eventLoop.execute {
+                shell.assumeIsolated { shell in
+                    do {
+                        try result.get()
+                        try admit(Self.authenticate(body, shell.core.view), with: shell, reply)
+                    } catch {
+                        reply(.failure(error))
+                    }
+                }
+            }
         }
     }
 

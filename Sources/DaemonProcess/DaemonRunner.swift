@@ -98,6 +98,7 @@ package struct DaemonRunner: Sendable {
         Task { await shell.snapshots.run() }
         Task { await shell.backups.run() }
         Task { await CredentialWatch(shell: shell).run() }
+        Task { await PathWatch(shell: shell).run() }
         if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
         Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
         Systemd.notifyReady()
@@ -302,6 +303,10 @@ package struct DaemonRunner: Sendable {
             return source
         }
         await shell.whenExpelled { continuation.yield(0) }
+        let inhibitor: ShutdownInhibitor = ShutdownInhibitor()
+        let grace: Span = .seconds(Int64(configuration.kubelet.shutdownGracePeriodSeconds))
+        // Backups, replicated storage and the goodbye take the rest.
+        inhibitor.start(delay: grace + .seconds(30), shell.logger) { continuation.yield(SIGPWR) }
         for await number in signals {
             guard number != 0 else { break }
             shell.logger.info("stopping", metadata: ["signal": "\(number)"])
@@ -309,7 +314,7 @@ package struct DaemonRunner: Sendable {
             guard await MachinePower.isGoingOff(number) else { break }
             shell.logger.info("node is shutting down: terminating its Pods")
             await shell.endPods(
-                within: .seconds(Int64(configuration.kubelet.shutdownGracePeriodSeconds)),
+                within: grace,
                 criticalGrace: .seconds(
                     Int64(configuration.kubelet.shutdownGracePeriodCriticalPodsSeconds)))
             await shell.replicatedStorage.shutDown()
@@ -318,6 +323,12 @@ package struct DaemonRunner: Sendable {
         server.sayGoodbye()
         // A goodbye would be that of the other machine of this name.
         if await shell.nameConflict == nil { await shell.leave(within: Self.leaveTimeout) }
+        if inhibitor.release() {
+            // systemd would restart a daemon that exits now, and that would start the Pods again.
+            // A shutdown that fails sends no signal.
+            DispatchQueue.global().asyncAfter(deadline: .now() + 120) { continuation.finish() }
+            _ = await signals.first { _ in true }
+        }
         for source in sources { source.cancel() }
     }
 

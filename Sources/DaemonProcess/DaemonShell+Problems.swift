@@ -2,10 +2,12 @@ import Backups
 import Base
 import Ceph
 import Daemon
+import Gossip
 import HostNetwork
 import HostSystem
 import Kubelet
 import NIOConcurrencyHelpers
+import NodeConfiguration
 import PKI
 import Raft
 
@@ -16,7 +18,7 @@ extension DaemonShell {
         [
             "disk": diskProblems, "fencing": fencingProblems, "certificates": certificateProblems,
             "quorum": quorumProblems + voterProblems,
-            "backup": snapshots.status.problems,
+            "backup": snapshots.status.problems, "network": pathProblems,
             "nftables": network.problems, "storage": StorageAgent.problems(storageReport),
         ]
     }
@@ -52,13 +54,24 @@ extension DaemonShell {
 
     private var quorumProblems: [HostProblem] {
         guard core.raft.leader == nil else { return [] }
-        let voters: String = core.raft.membership.voters.map(\.text).joined(separator: ", ")
-        return [
-            HostProblem(
-                "this node knows no leader",
-                fix: "run \"podmesh doctor\" on the voters (\(voters)); if most are lost for good, "
-                    + "run \"podmesh recover\"")
-        ]
+        let voters: [MachineName] = core.raft.membership.voters
+        let names: String = voters.map(\.text).joined(separator: ", ")
+        let fix: String
+        if voters.isEmpty {
+            fix =
+                "it has never reached one; check that \(configuration.address) and the "
+                + "other nodes' addresses reach each other on tcp port \(configuration.raft.port) "
+                + "and udp port \(configuration.mesh.port)"
+        } else if voters.count(where: { core.gossip[$0]?.isLive == true }) > voters.count / 2 {
+            fix =
+                "most voters (\(names)) are alive; run \"podmesh doctor\" on them, and check tcp "
+                + "port \(configuration.raft.port)"
+        } else {
+            fix =
+                "run \"podmesh doctor\" on the voters (\(names)); if most are lost for good, run "
+                + "\"podmesh recover\""
+        }
+        return [HostProblem("this node knows no leader", fix: fix)]
     }
 
     private var certificateProblems: [HostProblem] {

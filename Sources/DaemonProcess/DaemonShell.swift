@@ -43,6 +43,7 @@ actor DaemonShell {
     let runtime: RuntimeClient
     nonisolated let listLog: ProblemLog
     let network: MachineNetwork
+    var pathProblems: [HostProblem] = []
     let arp: ARPResponder
     let jobs = JobQueue()
     let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))

@@ -64,7 +64,8 @@ package final class MachineNetwork: Sendable {
         machine = configuration
         wireGuard = WireGuardDevice(configuration: configuration, privateKey: wireGuardKey)
         address = configuration.address
-        routes = RouteTable(address: configuration.address)
+        routes = RouteTable(
+            address: configuration.address, serviceCIDR: configuration.network.serviceCIDR)
         virtualAddress = configuration.api.virtualAddress
         self.health = health
         self.logger = logger
@@ -83,6 +84,7 @@ package final class MachineNetwork: Sendable {
             attempt { () throws(ShellError) in try FormerNetwork.replace(with: machine) }
             attempt(forwardPackets)
             attempt(filterBridge)
+            attempt { () throws(ShellError) in try routes.restore() }
             repair([.firewall, .hostPorts])
             health.start()
             restoreLater()

@@ -7,6 +7,7 @@ package enum NetworkReset {
     package static func run(_ configuration: MachineConfiguration) throws {
         var routes: RouteTable = RouteTable(address: configuration.address)
         try routes.load([])
+        try RouteTable.run("ip", ["addr flush dev lo label \(RouteTable.probeLabel)"])
         var wireGuard: WireGuardDevice = WireGuardDevice(
             configuration: configuration, privateKey: [])
         try wireGuard.remove()

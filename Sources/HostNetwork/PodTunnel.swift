@@ -14,7 +14,7 @@ package struct PodTunnel {
     let podCIDR: String
 
     static let device = "podmesh-tunnel"
-    private static let port = 4789
+    private static let port = PodRoute.tunnelPort
 
     package init(address: String, podCIDR: String) {
         self.address = address
@@ -36,13 +36,16 @@ package struct PodTunnel {
             "addr replace \(Self.end(of: podCIDR))/32 dev \(Self.device)",
             "link set \(Self.device) up",
         ]
-        return own
+        let trial: String = "addr replace \(Self.trialEnd(of: podCIDR))/32 dev \(Self.device)"
+        return own + (routes.contains(where: \.triesTunnel) ? [trial] : [])
             + routes.flatMap { route in
                 let end = Self.end(of: route.podCIDR)
                 let hardware = Self.hardwareAddress(of: route.gateway)
+                let target: String =
+                    route.triesTunnel ? Self.trialEnd(of: route.podCIDR) : route.podCIDR
                 return [
                     "neigh replace \(end) lladdr \(hardware) dev \(Self.device) nud permanent",
-                    "route replace \(route.podCIDR) via \(end) dev \(Self.device) onlink "
+                    "route replace \(target) via \(end) dev \(Self.device) onlink "
                         + "proto \(PodRoute.mark)",
                 ]
             }
@@ -75,7 +78,11 @@ package struct PodTunnel {
 
     /// The address of a machine's end: the one that its Pods know it by.
     static func end(of podCIDR: String) -> String {
-        IPv4Network(podCIDR)?.address(at: 1)?.description ?? ""
+        IPv4Network(podCIDR)?.address(at: PathMonitor.podEnd)?.description ?? ""
+    }
+
+    static func trialEnd(of podCIDR: String) -> String {
+        IPv4Network(podCIDR)?.address(at: PathMonitor.trialEnd)?.description ?? ""
     }
 
     /// A local one that ends in the machine's address, so that all others can tell it.

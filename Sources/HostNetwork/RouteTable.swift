@@ -12,7 +12,19 @@ struct RouteTable {
     /// The range of this machine's Pods; nil until it has one.
     private var podCIDR: String?
 
-    init(address: String) { self.address = address }
+    /// A program of the host needs some route to a ClusterIP before the rules see its packet.
+    private let serviceRoutes: [PodRoute]
+
+    /// Of the address that probes come from and go to while no device has it.
+    static let probeLabel: String = "lo:podmesh"
+
+    init(address: String, serviceCIDR: String? = nil) {
+        self.address = address
+        // A daemon on loopback, such as a benchmark's, may run beside the machine's real one.
+        let range: IPv4Network? =
+            address.hasBytePrefix("127.") ? nil : IPv4Network(serviceCIDR ?? "")
+        serviceRoutes = range.map { [PodRoute(podCIDR: $0.description, gateway: address)] } ?? []
+    }
 
     /// Nil until the routes and the range are known.
     var wireGuardRules: WireGuardRules? {
@@ -37,28 +49,48 @@ struct RouteTable {
 
     /// Gives the kernel what it lacks, and removes routes that nobody wants any more.
     func restore() throws(ShellError) {
-        guard let routes else { return }
+        guard routes != nil || !serviceRoutes.isEmpty else { return }
         let listing = try SystemCommand.run(
             "ip", ["-4", "route", "show", "proto", PodRoute.mark])
         let present = PodRoute.routes(in: listing)
+        let wanted: [PodRoute] = (routes ?? []) + serviceRoutes
         // A network that is reached by another way now has its route replaced.
-        let networks = Set(routes.map(\.podCIDR))
-        let gone = present.filter { !networks.contains($0.podCIDR) }.map(\.podCIDR).sorted()
-        let missing = routes.filter {
-            !$0.isTunnelled && $0.wireGuard == nil && !present.contains($0)
+        let networks = Set(
+            wanted.map(\.podCIDR)
+                + wanted.filter(\.triesTunnel).map { PodTunnel.trialEnd(of: $0.podCIDR) })
+        let gone = present.filter { routes != nil && !networks.contains($0.podCIDR) }
+            .map(\.podCIDR).sorted()
+        let missing = wanted.filter {
+            !$0.isTunnelled && $0.wireGuard == nil
+                && !present.contains(PodRoute(podCIDR: $0.podCIDR, gateway: $0.gateway))
         }
-        try Self.run(
-            "ip",
-            gone.map { "route del \($0) proto \(PodRoute.mark)" }
-                + missing.map {
-                    "route replace \($0.podCIDR) via \($0.gateway) proto \(PodRoute.mark)"
-                })
-        try restoreTunnel(routes)
+        // Where the kernel rejects a direct route, the tunnel is needed all the more.
+        let direct: Result<Void, ShellError> = Result { () throws(ShellError) in
+            try restoreProbeAddress()
+            try Self.run(
+                "ip",
+                gone.map { "route del \($0) proto \(PodRoute.mark)" }
+                    + missing.map {
+                        "route replace \($0.podCIDR) via \($0.gateway) proto \(PodRoute.mark)"
+                    })
+        }
+        if let routes { try restoreTunnel(routes) }
+        try direct.get()
+    }
+
+    /// The bridge gets that address only with the first Pod.
+    private func restoreProbeAddress() throws(ShellError) {
+        guard !serviceRoutes.isEmpty,
+            let end = podCIDR.flatMap({ IPv4Address(PodTunnel.end(of: $0)) }),
+            !HostInterface.addresses.contains(end)
+        else { return }
+        let place: String = "dev lo label \(Self.probeLabel)"
+        try Self.run("ip", ["addr flush \(place)", "addr add \(end)/32 scope host \(place)"])
     }
 
     private func restoreTunnel(_ routes: [PodRoute]) throws(ShellError) {
         let isThere = if_nametoindex(PodTunnel.device) != 0
-        let tunnelled = routes.filter(\.isTunnelled)
+        let tunnelled = routes.filter { $0.isTunnelled || $0.triesTunnel }
         guard !tunnelled.isEmpty, let podCIDR else {
             guard isThere, tunnelled.isEmpty else { return }
             try SystemCommand.run("ip", ["link", "delete", PodTunnel.device])

@@ -1,5 +1,6 @@
 import Base
 import Foundation
+import JSON
 import YAML
 import Yams
 
@@ -77,7 +78,11 @@ final class ConfigurationReader {
     func required(_ name: String) throws(ConfigurationError) -> String {
         let value = try string(name, or: "")
         guard !value.isEmpty else {
-            if let typo = mapping?.first(where: { editDistance($0.key.string ?? "", name) <= 2 }) {
+            // Two edits would also turn `name` into `node`.
+            func isTypo(_ key: String) -> Bool {
+                editDistance(key, name) <= 1 || key.sorted() == name.sorted()
+            }
+            if let typo = mapping?.first(where: { isTypo($0.key.string ?? "") }) {
                 throw unknown(typo.key, nearest: name)
             }
             let place = mapping.flatMap(\.mark)
@@ -171,7 +176,8 @@ final class ConfigurationReader {
         -> ConfigurationError
     {
         ConfigurationError(
-            file: file, line: node.mark?.line, column: node.mark?.column, message: message)
+            file: node.mark == nil ? MachineConfiguration.defaultsPath(for: file) : file,
+            line: node.mark?.line, column: node.mark?.column, message: message)
     }
 }
 
@@ -192,7 +198,8 @@ func editDistance(_ left: String, _ right: String) -> Int {
 }
 
 extension ConfigurationReader {
-    convenience init(contentsOf file: String) throws(ConfigurationError) {
+    convenience init(contentsOf file: String, over defaults: JSON = [:]) throws(ConfigurationError)
+    {
         guard let data = try? Data(contentsOf: URL(filePath: file)) else {
             let problem: String =
                 access(file, R_OK) == 0 ? "is not a file" : String(cString: strerror(errno))
@@ -200,10 +207,13 @@ extension ConfigurationReader {
                 file: file, line: nil, column: nil,
                 message: "\(problem); use --config to choose a file")
         }
-        try self.init(bytes: Array(data), file: file)
+        try self.init(bytes: Array(data), file: file, over: defaults)
     }
 
-    convenience init(bytes: [UInt8], file: String) throws(ConfigurationError) {
+    /// - Parameter defaults: for the fields that the text lacks.
+    convenience init(bytes: [UInt8], file: String, over defaults: JSON = [:])
+        throws(ConfigurationError)
+    {
         let root: Node?
         do {
             root = try Yams.compose(yaml: YAMLDocument.only(in: bytes))
@@ -212,6 +222,19 @@ extension ConfigurationReader {
             throw ConfigurationError(
                 file: file, line: fault.line, column: fault.column, message: fault.reason)
         }
-        try self.init(file: file, node: root)
+        try self.init(
+            file: file, node: defaults == [:] ? root : Self.complete(root, with: defaults))
+    }
+
+    /// What it adds has no mark, by which errors tell where it is from.
+    private static func complete(_ node: Node?, with defaults: JSON) -> Node {
+        guard let members = defaults.object else {
+            let items: [Node]? = defaults.array?.map { complete(nil, with: $0) }
+            return node ?? items.map { Node($0) } ?? Node(defaults.string ?? defaults.text)
+        }
+        if let node, node.mapping == nil, node.null == nil { return node }
+        var mapping: Node.Mapping = node?.mapping ?? Node.Mapping([])
+        for (name, value) in members { mapping[name] = complete(mapping[name], with: value) }
+        return .mapping(mapping)
     }
 }

@@ -1,4 +1,5 @@
 import Base
+package import JSON
 import Objects
 import OutboundHTTP
 import Raft
@@ -6,12 +7,14 @@ import Raft
 extension MachineConfiguration {
     /// Reads and checks a configuration file.
     package init(contentsOf file: String) throws(ConfigurationError) {
-        try self.init(ConfigurationReader(contentsOf: file))
+        try self.init(ConfigurationReader(contentsOf: file, over: Self.defaults(for: file)))
     }
 
     /// Reads and checks the text of a configuration; `file` is only named in errors.
-    package init(yaml text: String, file: String) throws(ConfigurationError) {
-        try self.init(ConfigurationReader(bytes: Array(text.utf8), file: file))
+    package init(
+        yaml text: String, file: String, over defaults: JSON = [:]
+    ) throws(ConfigurationError) {
+        try self.init(ConfigurationReader(bytes: Array(text.utf8), file: file, over: defaults))
     }
 
     private init(_ reader: ConfigurationReader) throws(ConfigurationError) {

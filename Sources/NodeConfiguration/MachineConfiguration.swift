@@ -11,7 +11,8 @@ package struct MachineConfiguration: Sendable, Equatable {
     /// The IPv4 address by which the other machines and clients reach this one.
     package var address: String
     /// Where the log, snapshots, keys and the administration socket live.
-    package var dataDirectory = "/var/lib/podmesh"
+    package var dataDirectory = Self.defaultDataDirectory
+    package static let defaultDataDirectory: String = "/var/lib/podmesh"
     package var node: Registration = Registration()
     package var api = API()
     package var mesh = Mesh()
@@ -130,6 +131,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         /// Whether Pod traffic to and from other nodes must go through WireGuard.
         package var isEncrypted: Bool = false
         package var wireGuardPort: Int = 51_871
+
+        package init() {}
     }
 
     /// These fields apply to the whole cluster; nil and empty leave them to other nodes.

@@ -4,6 +4,7 @@ import ClusterAdmin
 import ClusterSetup
 import Foundation
 import HostSystem
+import JSON
 import NodeConfiguration
 package import PKI
 
@@ -31,8 +32,16 @@ package struct NodeUp: Sendable {
 
     /// Returns the command with which further nodes join.
     package func run() async throws -> String {
-        let configuration: MachineConfiguration = try await configure()
-        try await enterCluster(configuration)
+        let (configuration, created): (MachineConfiguration, String?) = try await configure()
+        do {
+            try await enterCluster(configuration)
+        } catch {
+            // It would override the options of the next attempt.
+            if let created, try MachineConfiguration.ofMember() == nil {
+                try Folder.remove(created)
+            }
+            throw error
+        }
         return try await start(configuration)
     }
 
@@ -42,7 +51,7 @@ package struct NodeUp: Sendable {
     package func restore(_ restore: ClusterRestore, confirm: () throws -> Void) async throws
         -> String
     {
-        let configuration: MachineConfiguration = try await configure()
+        let configuration: MachineConfiguration = try await configure().node
         if try !restore.isDone(in: configuration) {
             try Folder.remove(Self.kubeconfigPath)
             try await restore.run(configuration, confirm: confirm)
@@ -74,31 +83,74 @@ package struct NodeUp: Sendable {
         return "podmesh up --join \(next)\(isPatient ? " --patient" : "")"
     }
 
-    /// Writes a new configuration only once the machine has passed its checks.
-    private func configure() async throws -> MachineConfiguration {
+    private var join: ClusterJoin? {
+        get throws {
+            try token.flatMap { token in
+                try token.server.map { try .init(server: $0, token: token) }
+            }
+        }
+    }
+
+    /// Writes files only once the machine has passed its checks. Also returns the path of a new
+    /// configuration.
+    private func configure() async throws -> (node: MachineConfiguration, created: String?) {
         let path: String = Self.configurationPath
-        let isNew: Bool = access(path, F_OK) != 0
-        let text: String? = isNew ? try defaults.text() : nil
-        let configuration: MachineConfiguration =
-            try text.map { try MachineConfiguration(yaml: $0, file: "the new \(path)") }
-            ?? MachineConfiguration(contentsOf: path)
-        if !isNew, !defaults.isEmpty { say("\(path) exists, and overrides the options.") }
-        if token == nil, !IdentityDirectory(dataDirectory: configuration.dataDirectory).exists {
-            try configuration.checkMayVote(to: "create a cluster")
+        if let node = try MachineConfiguration.ofMember() {
+            if !defaults.options.isEmpty { say("\(path) exists, and overrides the options.") }
+            try await check(node)
+            try keepProxy(for: node)
+            return (node, nil)
+        }
+        let found: NodeDefaults.Surroundings = try await .init(joining: join)
+        let (fields, node): (JSON, MachineConfiguration) = try defaults.plan(in: found)
+        for option in defaults.options
+        where found.file?.fields[path: option.field] ?? option.value != option.value {
+            say("\(option.field.joined(separator: ".")) in \(path) overrides \(option.flag).")
+        }
+        try await check(node)
+        try keepProxy(for: node)
+        let beside: String = MachineConfiguration.defaultsPath(for: path)
+        let (target, remark): (String, String) =
+            found.file == nil
+            ? (path, "After a change, run \"systemctl restart podmesh\".")
+            : (beside, "The fields of \(path) override these.")
+        if found.file == nil || fields == [:] { try Folder.remove(beside) }
+        guard fields != [:] else { return (node, nil) }
+        try writeDurably(
+            "# Written by \"podmesh up\". \(remark)\n\(NodeDefaults.text(of: fields))", to: target)
+        say("Wrote \(target): name \(node.name), address \(node.address), MTU \(node.network.mtu).")
+        return (node, found.stored == [:] ? target : nil)
+    }
+
+    private func check(_ node: MachineConfiguration) async throws {
+        if token == nil, !IdentityDirectory(dataDirectory: node.dataDirectory).exists {
+            try node.checkMayVote(to: "create a cluster")
         }
         say("Checking this machine.")
-        let report: DoctorReport = await Doctor(configuration, joining: token?.server).examine()
+        let report: DoctorReport = await Doctor(node, joining: token?.server).examine()
         if !report.problems.isEmpty { say(report.problemsText) }
         guard !report.hasErrors else {
             throw ShellError(
                 .badRequest, "set up this node", underlying: "fix the errors above and try again")
         }
-        guard let text else { return configuration }
-        try writePrivately(text, to: path)
-        say(
-            "Wrote \(path): name \(configuration.name), address \(configuration.address), "
-                + "MTU \(configuration.network.mtu).")
-        return configuration
+    }
+
+    /// Services inherit nothing from the shell in which `up` runs.
+    private func keepProxy(for node: MachineConfiguration) throws {
+        let (proxy, path): (ProxyEnvironment, String) = (ProxyEnvironment(), ProxyEnvironment.path)
+        guard proxy.hasProxy, proxy != (try? ProxyEnvironment(contentsOf: path)) else { return }
+        try writeDurably(proxy.text, to: path)
+        say("Wrote the proxy variables to \(path). Services read it when they start.")
+        if !node.hasOwnContainerd { say("The system's containerd needs them in its own unit.") }
+    }
+
+    private func writeDurably(_ text: String, to path: String) throws {
+        let url: URL = URL(filePath: path)
+        let directory: String = url.deletingLastPathComponent().path
+        try FileManager.default.createDirectory(
+            atPath: directory, withIntermediateDirectories: true)
+        try Folder.replace(
+            url.lastPathComponent, in: directory, with: [Array(text.utf8)], calls: DiskCalls())
     }
 
     private func enterCluster(_ configuration: MachineConfiguration) async throws {
@@ -113,9 +165,9 @@ package struct NodeUp: Sendable {
                 .wrongOwner, "join the token's cluster",
                 underlying: "this node belongs to another one; run \"podmesh reset\" first")
         }
-        if let token, let server = token.server {
-            try await ClusterJoin(configuration: configuration, server: server, token: token).join()
-            say("Joined the cluster through \(server).")
+        if let join = try join {
+            try await join.join(as: configuration)
+            say("Joined the cluster through \(join.host):\(join.port).")
         } else {
             try identity.checkFree(to: "create a cluster")
             _ = try ClusterCreation(configuration: configuration, hasTraefik: true).create(at: .now)

@@ -24,6 +24,7 @@ package enum OwnContainerd {
         for (name, text) in files {
             try writePrivately(text, to: "\(ContainerdConfiguration.directory)/\(name)")
         }
+        ProxyEnvironment.apply(for: node)
         let words: [String] = ["containerd", "--config", ContainerdConfiguration.path]
         // The runtime of this process has blocked signals on this thread.
         var none: sigset_t = sigset_t()

@@ -63,9 +63,8 @@ struct JoinCommand: AsyncParsableCommand {
 
     func run() async throws {
         let configuration = try machine.read()
-        let join = try ClusterJoin(
-            configuration: configuration, server: server, token: JoinToken(parsing: token))
-        try await join.join()
+        try await ClusterJoin(server: server, token: JoinToken(parsing: token))
+            .join(as: configuration)
         remark(
             """
             \(configuration.name) is a member of the cluster now. Start it with
@@ -88,8 +87,9 @@ struct RunCommand: AsyncParsableCommand {
     var acceptStoreCalls: Bool = false
 
     func run() async throws {
-        try await DaemonRunner(configuration: machine.read(), acceptsStoreCalls: acceptStoreCalls)
-            .run()
+        let node: MachineConfiguration = try machine.read()
+        ProxyEnvironment.apply(for: node)
+        try await DaemonRunner(configuration: node, acceptsStoreCalls: acceptStoreCalls).run()
     }
 }
 

@@ -20,13 +20,14 @@ struct ValidateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "validate",
         abstract: "Validate this node's configuration without starting anything.",
-        discussion: "Also validates the audit policy and registries.yaml. Exits with 1 on error.")
+        discussion: "Also validates the other files in /etc/podmesh. Exits with 1 on error.")
 
     @OptionGroup var machine: ConfigurationOption
 
     func run() throws {
         let node: MachineConfiguration = try machine.read()
         try Auditor.check(node.audit)
+        _ = try ProxyEnvironment(contentsOf: ProxyEnvironment.path)
         if node.hasOwnContainerd {
             _ = try Registries(contentsOf: Registries.path)
             _ = try ContainerdOverrides(contentsOf: ContainerdOverrides.path)

@@ -21,7 +21,7 @@ struct UpCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "up", abstract: "Make this machine a node of a new or an existing cluster.",
         discussion: """
-            Checks the machine, writes \(NodeUp.configurationPath) if there is none, creates or \
+            Checks the machine, writes or completes \(NodeUp.configurationPath), creates or \
             joins the cluster, enables the services and waits until the node is Ready. It is safe \
             to repeat, and prints a new join token each time.
             """)
@@ -40,7 +40,8 @@ struct UpCommand: AsyncParsableCommand {
 
     @Option(
         name: [.long, .customLong("node-ip")],
-        help: "The node's IPv4 address. (default: that of the default route)")
+        help: "The node's IPv4 address. (default: that of its route to the cluster or the internet)"
+    )
     var address: String?
 
     @Option(help: "A further DNS name or IPv4 address for the API certificate. Repeatable.")
@@ -54,6 +55,12 @@ struct UpCommand: AsyncParsableCommand {
 
     @Option(help: "The Node's ExternalIP, which is also added to the API certificate.")
     var nodeExternalIp: String?
+
+    @Option(help: "The range of Pod addresses in a new cluster. (default: 10.244.0.0/16)")
+    var clusterCidr: String?
+
+    @Option(help: "The range of ClusterIPs in a new cluster. (default: 10.96.0.0/16)")
+    var serviceCidr: String?
 
     @Flag(help: "Use patient failure detection, for slow boards and Wi-Fi. Set it on all nodes.")
     var patient: Bool = false
@@ -76,6 +83,7 @@ struct UpCommand: AsyncParsableCommand {
         var defaults: NodeDefaults = NodeDefaults(name: name, address: address, isPatient: patient)
         (defaults.tlsSANs, defaults.externalAddress) = (tlsSan, nodeExternalIp)
         (defaults.labels, defaults.taints) = (nodeLabel, nodeTaint)
+        (defaults.podCIDR, defaults.serviceCIDR) = (clusterCidr, serviceCidr)
         defaults.neverVotes = neverVote
         let command: String = try await NodeUp(defaults: defaults, token: token) {
             remark("\($0)\n")
@@ -98,9 +106,8 @@ struct DoctorCommand: AsyncParsableCommand {
 
     func run() async throws {
         try requireRoot()
-        let isNew: Bool =
-            machine.path == NodeUp.configurationPath && access(machine.path, F_OK) != 0
-        let doctor: Doctor = try isNew ? Doctor() : Doctor(machine.read())
+        let doctor: Doctor =
+            try await machine.path == NodeUp.configurationPath ? Doctor() : Doctor(machine.read())
         let report: DoctorReport = await doctor.examine(includingNode: true)
         print(output == .json ? report.json : report.text)
         if report.hasErrors { throw ExitCode.failure }

@@ -31,9 +31,10 @@ import Testing
 
     @Test func `a server that refuses connections is named`() async throws {
         let token = JoinToken.make(fingerprint: String(repeating: "ab", count: 32))
-        let join = try ClusterJoin(
-            configuration: configuration, server: "127.0.0.1:1", token: token)
-        let error = try await #require(throws: ShellError.self) { try await join.join() }
+        let join = try ClusterJoin(server: "127.0.0.1:1", token: token)
+        let error = try await #require(throws: ShellError.self) {
+            try await join.join(as: configuration)
+        }
         #expect(
             error.description
                 == "connect to 127.0.0.1:1: Connection refused; is \"podmesh run\" running there?")

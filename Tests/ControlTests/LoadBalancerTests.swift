@@ -53,6 +53,21 @@ import Testing
         #expect(counts() == [nil, 0])
     }
 
+    @Test(arguments: [true, false])
+    func `with the load balancer off, the finalizer goes unless another serves`(isServed: Bool) {
+        var harness = Self.cluster(nil)
+        let key = ControlHarness.service("web")
+        harness.expose("web")
+        let finalizers: JSON = ["service.kubernetes.io/load-balancer-cleanup"]
+        let ingress: JSON = isServed ? [["ip": "198.51.100.1"]] : []
+        harness.write(.patch(key, ["metadata": ["finalizers": finalizers]]))
+        let status: JSON = ["status": ["loadBalancer": ["ingress": ingress]]]
+        harness.write(.patch(key, status, subresource: "status"))
+        harness.write(.delete(key))
+        harness.run(for: .seconds(15))
+        #expect((harness.api[key] != nil) == isServed)
+    }
+
     @Test func `a Service with a stale annotation keeps its address against a request`() {
         var harness = Self.pooled
         harness.expose("web")

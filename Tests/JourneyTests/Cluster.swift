@@ -50,6 +50,12 @@ struct Cluster: Sendable {
     /// Two installed nodes, for what users bring from k3s.
     static let migrated = Cluster(
         of: 2, in: "migrated", networks: ["172.30.108"], option: "--installed")
+    /// The same, to set up anew.
+    static let unusual = Cluster(
+        of: 2, in: "unusual", networks: ["172.30.111"], option: "--installed")
+    /// The same, on a network that filters.
+    static let filtered = Cluster(
+        of: 2, in: "filtered", networks: ["172.30.112"], option: "--installed")
     /// Two machines with a router between them.
     static let routed = Cluster(of: 2, in: "routed", networks: ["172.30.91", "172.30.92"])
     /// One machine with the runtime of Debian 14.

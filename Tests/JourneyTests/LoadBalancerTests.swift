@@ -84,6 +84,12 @@ extension JourneyTests {
                 """)
             try await fetchIngress(at: free)
             try await cluster.fetch("\(busy)/config.yaml", expecting: "machine-1")
+            _ = try await cluster.deployProbes()
+            let own = cluster.address(of: "machine-1")
+            try await cluster.apply(service("pinned", port: 8001, "loadBalancerIP: \(own)"))
+            try await cluster.fetch("\(own):8001", expecting: "machine-")
+            try await cluster.onHost(
+                "! curl --noproxy '*' \(free):8001 && kubectl delete service pinned")
             try await cluster.change(
                 "patch", "configmap", "podmesh-settings", "--namespace", "kube-system", "--patch",
                 #"{"data": {"loadBalancer.allNodeAddresses": "false"}}"#)
@@ -121,7 +127,9 @@ extension JourneyTests {
             try await cluster.change(
                 "annotate", "ingress/hello", "\(annotation)=default-host@kubernetescrd")
             try await cluster.waitForEvent("MiddlewareNotFound", saying: "install its CRDs")
-            try await cluster.configure("machine-2", adding: "traefik: {ports: {extra: 8080}}")
+            try await cluster.configure(
+                "machine-2",
+                adding: "traefik: {ports: {extra: 8080}, arguments: [--metrics.prometheus=true]}")
             try await createCRDs()
             try await cluster.apply(
                 """
@@ -131,17 +139,29 @@ extension JourneyTests {
                 spec: {ipAllowList: {sourceRange: [\(cluster.networks[0]).1]}}
                 ---
                 apiVersion: traefik.io/v1alpha1
+                kind: Middleware
+                metadata: {name: buffer}
+                spec: {buffering: {maxResponseBodyBytes: 9000000}}
+                ---
+                apiVersion: traefik.io/v1alpha1
                 kind: IngressRoute
                 metadata: {name: route}
                 spec:
                   entryPoints: [extra]
-                  routes: [{match: Path(`/`), kind: Rule, services: [{name: hello, port: 80}]}]
+                  routes: [{match: PathPrefix(`/`), kind: Rule, middlewares: [{name: buffer}],
+                    services: [{name: hello, port: 80}]}]
                 """)
             for node in cluster.names.map(cluster.address) {
                 try await cluster.waitUntil(
                     "curl --max-time 1 --noproxy '*' \(node):8080 | grep hello-")
                 try await fetchIngress(at: node)
             }
+            try await cluster.waitUntil(
+                """
+                kubectl exec deployment/hello -- truncate -s 3000000 /tmp/long
+                curl --max-time 5 --noproxy '*' \(cluster.address(of: "machine-1")):8080/long |
+                    wc --bytes | grep 3000000
+                """)
         }
 
         @Test func `a request outlasts a lost SYN`() async throws {

@@ -92,6 +92,7 @@ struct ConfigurationTests {
                 + "raft.electionTimeoutMilliseconds"
         ),
         ("name: a\naddress: 192.0.2.1\ndns: 5\n", "config.yaml:3:6: dns must be a mapping"),
+        ("address: 192.0.2.1\nnode: {}\n", "config.yaml:1:1: name is required"),
         (
             "nme: a\naddress: 192.0.2.1\n",
             "config.yaml:1:1: unknown field \"nme\"; did you mean \"name\"?"

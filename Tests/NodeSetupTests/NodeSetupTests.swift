@@ -10,45 +10,6 @@ import Testing
 
 /// What `podmesh up` and the daemon make of machines that the end-to-end tests do not have.
 @Suite struct NodeSetupTests {
-    private let links = [
-        HostLink(name: "eth0", mtu: 9_000, addresses: ["192.0.2.5", "192.0.2.6"]),
-        HostLink(name: "ppp0", mtu: 1_492, addresses: ["198.51.100.7"]),
-    ]
-
-    @Test(arguments: [
-        (#"[{"dev":"eth0"},{"dev":"ppp0"}]"#, "192.0.2.5", 1_500),
-        (#"[{"dev":"eth0","prefsrc":"192.0.2.6"}]"#, "192.0.2.6", 1_500),
-        (#"[{"nexthops":[{"dev":"ppp0"}]}]"#, "198.51.100.7", 1_492),
-    ])
-    func `the default route gives the address and MTU`(routes: String, address: String, mtu: Int)
-        throws
-    {
-        let text = try NodeDefaults().text(hostName: "Pi-1\n", links: links, routes: routes)
-        let node = try MachineConfiguration(yaml: text, file: "")
-        #expect(node.name.text == "pi-1" && node.address == address && node.network.mtu == mtu)
-        #expect(node.hasOwnContainerd)
-    }
-
-    @Test func `without a default route the address must be given`() throws {
-        #expect(throws: ShellError.self) {
-            try NodeDefaults().text(hostName: "a", links: links, routes: "[]")
-        }
-        let text = try NodeDefaults(address: "198.51.100.7", isPatient: true)
-            .text(hostName: "a", links: links, routes: "[]")
-        let node = try MachineConfiguration(yaml: text, file: "")
-        #expect(node.network.mtu == 1_492 && node.mesh.suspicionMilliseconds == 5_000)
-    }
-
-    @Test func `a node votes unless it is told never to`() throws {
-        var defaults = NodeDefaults(address: "192.0.2.5", isPatient: true)
-        for neverVotes in [false, true] {
-            defaults.neverVotes = neverVotes
-            let text = try defaults.text(hostName: "a", links: links, routes: "[]")
-            let raft = try MachineConfiguration(yaml: text, file: "").raft
-            #expect(raft.neverVote == neverVotes && raft.electionTimeoutMilliseconds == 2_500)
-        }
-    }
-
     @Test func `a point-to-point address has an interface`() {
         let listing = "4: ppp0    inet 198.51.100.7 peer 203.0.113.1/32 scope global ppp0"
         #expect(MachineInterface(of: "198.51.100.7", in: listing)?.name == "ppp0")

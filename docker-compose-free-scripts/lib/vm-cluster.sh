@@ -38,7 +38,10 @@ use_system_containerd() {
     on "$2" 'install -D /dev/stdin /etc/containerd/certs.d/docker.io/hosts.toml' <<END
 [host."http://$network.1:5000"]
 END
-    on "$2" "systemctl restart containerd && mkdir -p /etc/podmesh &&
-        printf 'name: vm-$2\naddress: 172.30.78.1$2\nfailureDetection: patient\n' \
-            >/etc/podmesh/config.yaml"
+    on "$2" 'systemctl restart containerd && install -D /dev/stdin /etc/podmesh/config.yaml' <<END
+name: vm-$2
+address: $network.1$2
+failureDetection: patient
+containerRuntime: {endpoint: /run/containerd/containerd.sock}
+END
 }

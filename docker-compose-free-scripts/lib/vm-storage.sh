@@ -75,9 +75,7 @@ test_storage() {
     await "the blocklisted client is unmapped" on 2 '! ls /dev/rbd[0-9]*'
     kubectl cordon vm-2
 
-    boot_id=$(on 1 cat /proc/sys/kernel/random/boot_id)
-    on 1 systemctl reboot || true
-    await "vm-1 reboots with the volume" on 1 "! grep $boot_id /proc/sys/kernel/random/boot_id"
+    test_reboot 1
     await "the volume takes a write" in_store 'echo twice | dd of=/data/second conv=fsync'
 
     each cut_vm_power

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2016 # Variables are set by test-vms, or on the VMs.
-# The part of test-vms about vm-3: limits, statistics and fencing with the systemd cgroup driver.
+# The part of test-vms about systemd: limits, statistics and fencing with its cgroup driver, and
+# the order of a shutdown.
 
 has_usage() {
     kubectl get --raw /api/v1/nodes/vm-3/proxy/metrics/resource |
@@ -48,4 +49,30 @@ END
     on 3 'pkill -CONT --exact podmesh'
     await "vm-3 is Ready again" is_ready 3
     kubectl delete statefulset db
+}
+
+# test_reboot N: a unit that knows nothing of podmesh, as a VPN's, must outlast the Pods.
+test_reboot() {
+    on "$1" "mkdir -p /srv/order && touch /srv/order/vpn &&
+        systemd-run --remain-after-exit --property 'ExecStop=/bin/rm /srv/order/vpn' true"
+    kubectl create --filename - <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: writer}
+spec:
+  nodeName: vm-$1
+  volumes: [{name: order, hostPath: {path: /srv/order}}]
+  containers:
+    - name: main
+      image: busybox
+      command: [sh, -c, "trap 'sleep 8; cp /v/vpn /v/seen; exit' TERM; sleep 9999 & wait"]
+      volumeMounts: [{name: order, mountPath: /v}]
+END
+    await "the writer runs" kubectl exec writer -- pidof sleep
+    boot_id=$(on "$1" cat /proc/sys/kernel/random/boot_id)
+    on "$1" systemctl reboot || true
+    await "vm-$1 reboots" on "$1" "! grep $boot_id /proc/sys/kernel/random/boot_id"
+    await "vm-$1 is Ready by itself" is_healthy "$1"
+    expect "other units stopped after the Pods" on "$1" 'cd /srv/order && ls seen && ! ls vpn'
+    kubectl delete pod writer --ignore-not-found --wait=false
 }

@@ -1,26 +1,33 @@
 import Base
-import JSON
-import Objects
+package import JSON
+package import Objects
 
 /// A view of a `v1.Service` that can be reached from outside the cluster.
-struct ExposedService: KubernetesObject {
-    static var resource: Resource { .services }
-    var json: JSON
+package struct ExposedService: KubernetesObject {
+    package static var resource: Resource { .services }
+    package var json: JSON
 
+    static let finalizer: String = "service.kubernetes.io/load-balancer-cleanup"
     /// Says whether the built-in load balancer serves the Service, and marks the status as its own.
     static let conditionType: String = "podmesh.io/LoadBalancerReady"
 
-    init(_ json: JSON) { self.json = json }
+    package init(_ json: JSON) { self.json = json }
 
     private var spec: JSON { json["spec"] ?? [:] }
 
     var isExposed: Bool {
         spec["type"] == "LoadBalancer" || spec["type"] == "NodePort" || !externalIPs.isEmpty
+            || metadata.finalizers.contains(Self.finalizer)
     }
 
     /// Whether it asks for the cluster's default load balancer.
     var wantsLoadBalancer: Bool {
         spec["type"] == "LoadBalancer" && spec["loadBalancerClass"] == nil
+    }
+
+    /// Whether a node with this address may serve it on its other addresses too.
+    package func isUnpinned(on address: String) -> Bool {
+        spec["type"] == "LoadBalancer" && requestedAddress != address
     }
 
     /// For messages.

@@ -6,7 +6,6 @@ import Objects
 /// address or port.
 enum LoadBalancerController: Controller {
     private static let component: String = "podmesh-load-balancer"
-    private static let finalizer: String = "service.kubernetes.io/load-balancer-cleanup"
     /// How long another controller may take before a Service is told that nobody serves it.
     private static let patience: Span = .seconds(10)
 
@@ -58,6 +57,7 @@ enum LoadBalancerController: Controller {
         _ isWanted: Bool, of service: ExposedService, in state: ClusterState,
         _ result: inout Reconciliation
     ) -> Bool {
+        let finalizer: String = ExposedService.finalizer
         guard service.metadata.finalizers.contains(finalizer) != isWanted,
             let record = state.record(service.key)
         else { return false }
@@ -148,9 +148,15 @@ enum LoadBalancerController: Controller {
             status["loadBalancer"] = [:]
             return result.proposeStatus(status, of: record, why: "it is no longer served")
         }
-        guard service.wantsLoadBalancer, service.ingress.isEmpty else { return }
-        let due: WallTime = record.createdAt + patience
+        guard service.wantsLoadBalancer || service.isBeingDeleted, service.ingress.isEmpty
+        else { return }
+        let due: WallTime = (service.metadata.deletionTimestamp ?? record.createdAt) + patience
         guard due <= context.wall else { return result.requeue(after: due - context.wall) }
+        // Nobody has given it an address, so its finalizer came with it from another cluster.
+        guard !service.isBeingDeleted else {
+            _ = setFinalizer(false, of: service, in: state, &result)
+            return
+        }
         result.events.append(
             event(
                 about: service, isWarning: false, "LoadBalancerDisabled",

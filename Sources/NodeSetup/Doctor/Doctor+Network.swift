@@ -1,16 +1,25 @@
 import Base
 import Glibc
 import Gossip
+import HostFacts
 import HostNetwork
 import HostSystem
 import JSON
+import Kubelet
 import NIOCore
 import NodeConfiguration
 import Services
 
 /// The checks of this machine's own network.
 extension Doctor {
-    private static let edit: String = "in \(NodeUp.configurationPath), set"
+    /// Names the option of `up` where there is no file to edit.
+    private static func remedy(_ field: String, or flag: String? = nil, _ value: String) -> String {
+        let path: String = NodeUp.configurationPath
+        guard let flag, access(path, F_OK) != 0 else {
+            return "in \(path), set \(field) to \(value)"
+        }
+        return "run \"podmesh up\" with \(flag) and \(value)"
+    }
 
     var network: [HostProblem] {
         let links: [HostLink] = (try? HostLink.all()) ?? []
@@ -18,7 +27,8 @@ extension Doctor {
             return [
                 HostProblem(
                     "no interface has the address \(configuration.address)",
-                    fix: "\(Self.edit) address to one that \"ip -4 address\" lists")
+                    fix: Self.remedy("address", or: "--address", "one that \"ip -4 address\" lists")
+                )
             ]
         }
         var problems: [HostProblem] = []
@@ -26,22 +36,39 @@ extension Doctor {
             problems.append(
                 HostProblem(
                     "\(link.name) has an MTU of \(link.mtu), less than that of Pods",
-                    fix: "\(Self.edit) network.mtu to \(link.mtu)"))
+                    fix: Self.remedy("network.mtu", "\(link.mtu)")))
         }
-        let ranges: [(field: String, text: String)] = [
-            ("podCIDR", configuration.network.podCIDR),
-            ("serviceCIDR", configuration.network.serviceCIDR),
+        let ranges: [(field: String, flag: String, text: String)] = [
+            ("network.podCIDR", "--cluster-cidr", configuration.network.podCIDR),
+            ("network.serviceCIDR", "--service-cidr", configuration.network.serviceCIDR),
         ]
-        for (field, text) in ranges {
+        for (field, flag, text) in ranges {
             guard let range = IPv4Network(text), let address = IPv4Address(configuration.address),
                 range.contains(address)
             else { continue }
-            problems.append(
-                HostProblem(
-                    "this machine's address is within \(text)",
-                    fix: "\(Self.edit) network.\(field) to an unused range, on all nodes"))
+            // A joining node cannot choose the ranges.
+            let fix: String =
+                server == nil
+                ? Self.remedy(field, or: flag, "an unused range")
+                : Self.remedy("address", or: "--address", "an address outside of it")
+            problems.append(HostProblem("this machine's address is within \(text)", fix: fix))
         }
         return problems
+    }
+
+    /// A Pod tries a name with fewer than five dots in each of the host's search domains first.
+    var searchDomains: [HostProblem] {
+        DNSConfiguration.machine().searches.filter { domain in
+            let name: String = "podmesh-\(UInt32.random(in: 0 ... .max)).example.com.\(domain)."
+            return (try? SystemCommand.run("getent", ["ahostsv4", "--", name], limit: .seconds(2)))
+                != nil
+        }.map {
+            HostProblem(
+                "the search domain \($0) has a wildcard record, which captures Pods' lookups of "
+                    + "names such as example.com",
+                fix: "remove the wildcard, or the domain from the search line of /etc/resolv.conf",
+                isError: false)
+        }
     }
 
     /// Lets `nft` and the kernel validate the rules of a Service that uses every feature.

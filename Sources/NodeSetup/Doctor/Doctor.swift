@@ -20,9 +20,13 @@ package struct Doctor: Sendable {
         self.server = server
     }
 
-    /// With the configuration that `podmesh up` would write.
-    package init() throws {
-        self.init(try MachineConfiguration(yaml: NodeDefaults().text(), file: "the defaults"))
+    /// With the configuration that `podmesh up` would use.
+    package init() async throws {
+        if let node = try MachineConfiguration.ofMember() {
+            self.init(node)
+        } else {
+            self.init(try await NodeDefaults().plan(in: NodeDefaults.Surroundings()).node)
+        }
     }
 
     /// - Parameter includingNode: also whether the Node is Ready, if the daemon runs.
@@ -37,7 +41,7 @@ package struct Doctor: Sendable {
             ("apparmor", await appArmor()), ("network", network), ("nftables", nftables),
             ("firewall", firewall(hasPeers: server != nil || members?.isEmpty == false)),
             ("ports", members == nil ? ports : []), ("clock", clock + peers.clock),
-            ("peers", peers.reach), ("disk", disk),
+            ("peers", peers.reach), ("dns", searchDomains), ("disk", disk),
         ])
         if includingNode, members != nil {
             await addDaemonProblems(to: &report)

@@ -30,8 +30,10 @@ package struct ServiceProxy: Sendable, Equatable {
     private var balanced: Set<AssignmentKey> = []
     private var zones: [String: String] = [:]
     private var silentNodes: Set<MachineName> = []
-    /// A LoadBalancer Service on the node's address is served on these too.
+    /// One of ``unpinned`` on the node's address is served on these too.
     package var secondaryAddresses: [SecondaryAddress] = []
+    /// The LoadBalancer Services that do not ask for the node's address in particular.
+    package var unpinned: Set<AssignmentKey> = []
 
     package init(configuration: Configuration, machine: MachineName) {
         self.configuration = configuration
@@ -118,6 +120,7 @@ package struct ServiceProxy: Sendable, Equatable {
         }
         keys = services.keys(differingFrom: old.services)
         if secondaryAddresses != old.secondaryAddresses { keys.formUnion(balanced) }
+        keys.formUnion(unpinned.symmetricDifference(old.unpinned))
         for key in pods.keys(differingFrom: old.pods) {
             note(key, pods[key])
             note(key, old.pods[key])
@@ -175,7 +178,9 @@ package struct ServiceProxy: Sendable, Equatable {
             var proxied: ProxiedPort = ProxiedPort(
                 port, of: service, clusterIP: address, endpoints: endpoints, choice: choice)
             for other in secondaryAddresses
-            where isOnNode && !other.busyPorts.contains("\(port.port)/\(port.protocol.text)") {
+            where isOnNode && unpinned.contains(key)
+                && !other.busyPorts.contains("\(port.port)/\(port.protocol.text)")
+            {
                 proxied.external.balanced.append(other.address.description)
             }
             return proxied

@@ -1,0 +1,60 @@
+import Base
+import Ceph
+import Daemon
+import HostNetwork
+import HostSystem
+import JSON
+import Kubelet
+import Logging
+import NodeConfiguration
+import Objects
+
+/// Runs the daemon's ``PathMonitor``: it sends the probes, writes the annotation and reports.
+struct PathWatch: Sendable {
+    let shell: DaemonShell
+
+    func run() async {
+        var monitor: PathMonitor = PathMonitor(mtu: shell.configuration.network.mtu)
+        let (found, failures): (ProblemLog, ProblemLog) = (
+            ProblemLog(shell.logger), ProblemLog(shell.logger)
+        )
+        while (try? await Task.sleep(for: .milliseconds(monitor.pause.milliseconds))) != nil {
+            guard let view = await shell.podPaths else { continue }
+            do {
+                try await probe(view, &monitor)
+                failures.report([])
+            } catch {
+                failures.report(["cannot probe or change the paths to other nodes' Pods: \(error)"])
+            }
+            let problems: [HostProblem] = monitor.problems.map {
+                HostProblem($0.message, fix: $0.fix, isError: false)
+            }
+            await shell.setPathProblems(problems)
+            for message in found.report(problems.map(\.description)) {
+                shell.deliver(.kubelet(.nodeWarning(reason: "PodTrafficLost", message: message)))
+            }
+        }
+    }
+
+    private func probe(_ view: PathMonitor.View, _ monitor: inout PathMonitor) async throws {
+        let probes: [PathMonitor.Probe] = monitor.probes(view, at: .now)
+        guard !probes.isEmpty else { return }
+        let passed: Set<PathMonitor.Probe> = try await onThreadOfItsOwn {
+            try PathMonitor.Probe.send(probes)
+        }
+        let wanted: TunnelPeers = monitor.onResponses(passed, view, at: .now)
+        guard wanted != view.tunnelPeers else { return }
+        let text: JSON = wanted.text.isEmpty ? .null : .string(wanted.text)
+        try await StorageAPI(shell.configuration).perform(
+            .patch(
+                ObjectKey(.nodes, name: shell.configuration.name.text),
+                ["metadata": ["annotations": [TunnelPeers.annotation: text]]]))
+        shell.logger.info("changed \(TunnelPeers.annotation) to \"\(wanted.text)\"")
+    }
+}
+
+extension DaemonShell {
+    fileprivate var podPaths: PathMonitor.View? { core.podPaths }
+
+    fileprivate func setPathProblems(_ problems: [HostProblem]) { pathProblems = problems }
+}
