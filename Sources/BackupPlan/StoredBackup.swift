@@ -162,8 +162,11 @@ extension [StoredBackup] {
             }
             expired.formUnion(group.filter { !kept.contains($0.id) }.map(\.shortID))
         }
-        // Each PVC's last success, and the sources of restores.
-        expired.subtract(ledger.records.values.map(\.snapshot))
+        // The sources of restores, and each last success that the user has not given up.
+        for (subject, record) in ledger.records
+        where subject.isRestore || !ledger.discarded.contains(record.snapshot) {
+            expired.remove(record.snapshot)
+        }
         return filter { expired.contains($0.shortID) }
     }
 

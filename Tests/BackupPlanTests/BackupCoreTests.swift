@@ -151,6 +151,15 @@ import Testing
         #expect(backups(of: "files").isEmpty && !backups(of: "db").isEmpty)
     }
 
+    @Test mutating func `a PVC's backups are forgotten while the ledger still lists it`() throws {
+        world.apply(.delete(BackupWorld.key("files")))
+        let chosen = backups(of: "files")
+        world.apply(try #require(world.objects.ledger).write([], discarding: chosen.map(\.shortID)))
+        let surplus = try world.backups.surplus(
+            #require(world.objects.settings), #require(world.objects.ledger))
+        #expect(chosen.count == 1 && surplus == chosen)
+    }
+
     @Test mutating func `a backup that the repository has lost is reported, and taken again`() {
         world.repository.removeAll { $0.backup.label.title == "default/db" }
         world.request(.prune)
