@@ -26,7 +26,9 @@ package enum BenchHeader {
 
     private static var processor: String {
         let information = (try? text(of: "/proc/cpuinfo")) ?? ""
-        let line = information.splitBytes(separator: "\n").first { $0.hasBytePrefix("model name") }
+        // arm64 names the board, if anything.
+        let line = information.splitBytes(separator: "\n")
+            .first { $0.hasBytePrefix("model name") || $0.hasBytePrefix("Model") }
         let name = line?.splitBytes(separator: ":").last.map(String.init) ?? "unknown CPU"
         return name.trimmingCharacters(in: .whitespaces)
     }

@@ -27,3 +27,6 @@ _Alignas(16) const struct empty_icu_data icudt76_dat = {
     .format = {'C', 'm', 'n', 'D'},
     .format_version = {1},
 };
+
+// That of Debian's Swift 6.2, which builds for arm64.
+extern const struct empty_icu_data icudt74_dat __attribute__((alias("icudt76_dat")));

@@ -52,15 +52,12 @@ package struct CRC32C {
                 let word = UInt64(
                     littleEndian: raw.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
                     ^ UInt64(state)
-                state =
-                    tables[7 * 256 + Int(word & 0xFF)]
-                    ^ tables[6 * 256 + Int(word >> 8 & 0xFF)]
-                    ^ tables[5 * 256 + Int(word >> 16 & 0xFF)]
-                    ^ tables[4 * 256 + Int(word >> 24 & 0xFF)]
-                    ^ tables[3 * 256 + Int(word >> 32 & 0xFF)]
-                    ^ tables[2 * 256 + Int(word >> 40 & 0xFF)]
-                    ^ tables[256 + Int(word >> 48 & 0xFF)]
-                    ^ tables[Int(word >> 56)]
+                func entry(_ byte: Int) -> UInt32 {
+                    let value: UInt8 = UInt8(truncatingIfNeeded: word >> UInt64(8 * byte))
+                    return tables[(7 - byte) * 256 + Int(value)]
+                }
+                let low: UInt32 = entry(0) ^ entry(1) ^ entry(2) ^ entry(3)
+                state = low ^ entry(4) ^ entry(5) ^ entry(6) ^ entry(7)
                 offset += 8
             }
             while offset < raw.count {

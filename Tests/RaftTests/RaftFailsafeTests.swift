@@ -35,7 +35,7 @@ import Testing
         _ = subject.hear(Names.c, .leaseGrant(stamp: stamp, voters: Names.all))
         #expect(subject.contacts == [.zero])
         _ = subject.hear(Names.c, .leaseGrant(stamp: stamp, voters: voters))
-        #expect(subject.contacts == [.zero, .zero + .seconds(1)])
+        #expect(subject.contacts == [.zero, Instant.zero + Span.seconds(1)])
     }
 
     @Test func `a lease that has ended is not renewed`() {

@@ -93,13 +93,14 @@ package struct AdmissionPolicy: Sendable {
                 fault.map { ("spec.\(list)[\(index)].\(field)", $0) }
             }
         }
-        return parts("variables", variables.map(\.expression.unknownPart), "expression")
-            + parts("matchConditions", conditions.unknownParts, "expression")
-            + parts("validations", validations.map(\.expression.unknownPart), "expression")
-            + parts(
-                "validations", validations.map { $0.messageExpression?.unknownPart },
-                "messageExpression")
-            + parts("auditAnnotations", notes.map(\.expression.unknownPart), "valueExpression")
+        var found = parts("variables", variables.map(\.expression.unknownPart), "expression")
+        found += parts("matchConditions", conditions.unknownParts, "expression")
+        found += parts("validations", validations.map(\.expression.unknownPart), "expression")
+        found += parts(
+            "validations", validations.map { $0.messageExpression?.unknownPart },
+            "messageExpression")
+        found += parts("auditAnnotations", notes.map(\.expression.unknownPart), "valueExpression")
+        return found
             + mutations.enumerated().compactMap { index, mutation in
                 mutation.expression.unknownPart.map {
                     ("spec.mutations[\(index)].\(mutation.kind.field).expression", $0)

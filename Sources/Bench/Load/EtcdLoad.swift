@@ -122,8 +122,11 @@ package struct EtcdLoad: LoadProtocol {
     private var literalHeaders: [UInt8] {
         let path = operation == .write ? EtcdMessages.putPath : EtcdMessages.rangePath
         let text = HTTP2Frame.headerText
-        return [0x83, 0x86, 0x44] + text(path) + [0x41] + text(authority)
-            + [0x5F] + text("application/grpc") + [0x40] + text("te") + text("trailers")
+        let parts: [[UInt8]] = [
+            [0x83, 0x86, 0x44], text(path), [0x41], text(authority),
+            [0x5F], text("application/grpc"), [0x40], text("te"), text("trailers"),
+        ]
+        return Array(parts.joined())
     }
 
     /// Every later call's: `POST`, `http`, and the four remembered ones; the newest has number 62.

@@ -44,8 +44,9 @@ package struct SPDYEncoder {
             return Self.control(
                 type: 1, Self.bytes(stream) + Self.bytes(0) + [0, 0] + block)
         case .data(let stream, let bytes, let isLast):
-            return Self.bytes(stream & 0x7FFF_FFFF) + [isLast ? 1 : 0]
-                + Self.bytes(UInt32(bytes.count)).dropFirst() + bytes
+            var frame: [UInt8] = Self.bytes(stream & 0x7FFF_FFFF) + [isLast ? 1 : 0]
+            frame += Self.bytes(UInt32(bytes.count)).dropFirst()
+            return frame + bytes
         case .ping(let id):
             return Self.control(type: 6, Self.bytes(id))
         case .synReply, .rstStream, .goAway, .other:

@@ -128,8 +128,8 @@ extension Double {
         guard (-4..<6).contains(exponent) else {
             let fraction = digits.dropFirst()
             let size = String(abs(exponent))
-            return digits.prefix(1) + (fraction.isEmpty ? "" : ".\(fraction)")
-                + (exponent < 0 ? "e-" : "e+") + (size.count < 2 ? "0" : "") + size
+            let mantissa: String = "\(digits.prefix(1))\(fraction.isEmpty ? "" : ".")\(fraction)"
+            return mantissa + (exponent < 0 ? "e-" : "e+") + (size.count < 2 ? "0" : "") + size
         }
         guard point > 0 else { return "0." + String(repeating: "0", count: -point) + digits }
         guard digits.count > point else {

@@ -16,8 +16,8 @@ package struct Convergence {
     package init(_ world: World) { self.world = world }
 
     package func pending() -> String? {
-        raft ?? mesh ?? virtualAddress ?? identities ?? stores ?? applications ?? clients
-            ?? storageKeys ?? largeRequests ?? announcements(running)
+        if let reason = raft ?? mesh ?? virtualAddress ?? identities ?? stores { return reason }
+        return applications ?? clients ?? storageKeys ?? largeRequests ?? announcements(running)
     }
 
     private var largeRequests: String? {
