@@ -38,7 +38,7 @@ package actor StorageAgent {
     package func run(_ observe: @escaping Observe) async {
         while !isShuttingDown, !Task.isCancelled {
             await refresh(observe)
-            try? await Task.sleep(for: .milliseconds(view.cluster == nil ? 1_000 : 100))
+            await Tick.wait(every: .milliseconds(view.cluster == nil ? 1_000 : 100))
         }
     }
 

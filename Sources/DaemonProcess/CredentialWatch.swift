@@ -34,7 +34,7 @@ struct CredentialWatch: Sendable {
         var authorities: Set<String> = []
         while true {
             authorities.formUnion(await shell.identity.authorities.map(\.certificatePEM))
-            guard (try? await Task.sleep(for: Self.period)) != nil else { return }
+            guard await Tick.wait(every: Self.period) else { return }
             await fetchGossipCertificates()
             guard let issuer = await shell.kubeconfigIssuer else { continue }
             do {

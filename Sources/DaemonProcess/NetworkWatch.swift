@@ -25,7 +25,7 @@ actor NetworkWatch {
     }
 
     func run() async {
-        while (try? await Task.sleep(for: Self.period)) != nil { await report() }
+        while await Tick.wait(every: Self.period) { await report() }
     }
 
     func report() async {

@@ -63,7 +63,7 @@ struct RuntimeWatch: Sendable {
                 sandboxWatch = Task { await watchSandboxImage() }
             }
             report(isReady: isReady, message, &reported)
-            try? await Task.sleep(for: message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
+            await Tick.wait(every: message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
         }
     }
 
@@ -85,7 +85,7 @@ struct RuntimeWatch: Sendable {
             sandboxProblems.withLockedValue { known in
                 known = problem.map { [known.first ?? $0] } ?? []
             }
-            try? await Task.sleep(for: Self.readinessPeriod)
+            await Tick.wait(every: Self.readinessPeriod)
         }
     }
 
@@ -125,7 +125,7 @@ struct RuntimeWatch: Sendable {
                 reported = sockets
                 shell.deliver(.kubelet(.pluginSockets(sockets)))
             }
-            try? await Task.sleep(for: Self.pluginPeriod)
+            await Tick.wait(every: Self.pluginPeriod)
         }
     }
 

@@ -1,3 +1,4 @@
+import Base
 import Glibc
 package import Logging
 
@@ -54,9 +55,25 @@ package enum ProcessPriority {
         }
     }
 
+    /// The program's first segment has 4 MB of relocations, which only the loader has read. What
+    /// else is needed of it comes back from the page cache.
+    private static func releaseHeaders() {
+        let program: String? = FileTree.target(of: "/proc/self/exe")
+        let maps: String = (try? SystemFile.text(of: "/proc/self/maps")) ?? ""
+        guard let program,
+            let line = maps.splitBytes(separator: "\n").first(where: { $0.hasByteSuffix(program) }),
+            line.containsBytes(" r--p 00000000 ")
+        else { return }
+        let ends: [UInt] = line.prefix(beforeByte: " ").splitBytes(separator: "-")
+            .compactMap { UInt($0, radix: 16) }
+        guard ends.count == 2 else { return }
+        madvise(UnsafeMutableRawPointer(bitPattern: ends[0]), Int(ends[1] - ends[0]), MADV_DONTNEED)
+    }
+
     /// The program's code is always locked: under pressure the kernel drops it like any cached
     /// file. The heap is locked only where there is swap, as malloc cannot trim locked arenas.
     private static func lockMemory() throws {
+        releaseHeaders()
         let hasSwap = (try? SystemFile.text(of: "/proc/swaps"))?.contains("\n/") ?? false
         guard mlockall(MCL_CURRENT | lockOnFault | (hasSwap ? MCL_FUTURE : 0)) == 0 else {
             throw SystemError("mlockall")

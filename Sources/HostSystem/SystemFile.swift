@@ -12,7 +12,7 @@ package enum SystemFile {
         guard file >= 0 else { throw SystemError("open \(path)") }
         defer { close(file) }
         var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 64 * 1024)
+        var chunk = [UInt8](repeating: 0, count: 4 * 1024)
         while true {
             let count = chunk.withUnsafeMutableBytes { read(file, $0.baseAddress, $0.count) }
             guard count >= 0 else { throw SystemError("read \(path)") }

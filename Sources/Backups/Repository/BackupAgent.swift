@@ -49,7 +49,7 @@ package actor BackupAgent {
                 await refresh()
                 due = .now + .seconds(core.hasWork ? 1 : 5)
             }
-            try? await Task.sleep(for: .milliseconds(isOn ? 200 : 5_000))
+            await Tick.wait(every: .milliseconds(isOn ? 200 : 5_000))
         }
     }
 

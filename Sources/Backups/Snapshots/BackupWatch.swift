@@ -54,7 +54,7 @@ package struct BackupWatch: Sendable {
         state.withLockedValue { $0.lastSuccess = last }
         var schedule: BackupSchedule = BackupSchedule(
             interval: interval, age: last.map { WallTime.now - $0 }, at: .now)
-        while (try? await Task.sleep(for: .seconds(5))) != nil {
+        while await Tick.wait(every: .seconds(5)) {
             while let step = schedule.dueStep(at: .now) {
                 let succeeded: Bool = await perform(step)
                 schedule.finish(step, succeeded: succeeded, at: .now)

@@ -1,13 +1,12 @@
 import Base
 import Glibc
-import HostFacts
 import HostSystem
 package import Kubelet
 import Synchronization
 
 /// The folders of control groups, in every hierarchy of a version 1, hybrid or version 2 layout.
 package enum CgroupFolders {
-    private struct Hierarchy: Sendable {
+    struct Hierarchy: Sendable {
         let path: String
         let isUnified: Bool
         /// Of version 1, such as `cpu`.
@@ -47,9 +46,13 @@ package enum CgroupFolders {
     /// Where a group may be: in each hierarchy, under the name that either cgroup driver gives it.
     /// So the guard and the statistics need not know which driver the runtime uses.
     private static func folders(of group: String) throws -> [String] {
-        guard let parts = try? parts(of: group) else { return [] }
-        let slice: [String] = SystemdSlice(cgroup: group).parts
-        return try hierarchies().flatMap { [$0.folder(parts), $0.folder(slice)] }
+        let names: [[String]] = names(of: group)
+        return try hierarchies().flatMap { names.map($0.folder) }
+    }
+
+    /// The parts of a group's path with either driver; none for a path that is no group's.
+    static func names(of group: String) -> [[String]] {
+        (try? parts(of: group)).map { [$0, SystemdSlice(cgroup: group).parts] } ?? []
     }
 
     static func exists(_ group: String) -> Bool {
@@ -87,32 +90,6 @@ package enum CgroupFolders {
             if let process = pid_t(line), process > 1 { Glibc.kill(process, SIGKILL) }
         }
         for name in names where isGroup(name) { kill(in: "\(folder)/\(name)") }
-    }
-
-    /// Processes and threads in a group and in those below it; zero when nobody counts them.
-    static func processes(in group: String) -> Int64 {
-        texts(of: "pids.current", in: group).compactMap { Int64($0.prefix { $0 != "\n" }) }.max()
-            ?? 0
-    }
-
-    /// One of the processes in a group, as `/proc` calls it; nil when there is none.
-    static func anyProcess(in group: String) -> Substring? {
-        // Zero stands for a process that is not in this PID namespace.
-        texts(of: "cgroup.procs", in: group).map { $0.prefix { $0 != "\n" } }
-            .first { !$0.isEmpty && $0 != "0" }
-    }
-
-    /// The numbers of a file such as `cpu.stat`, by their names.
-    static func numbers(of file: String, in group: String) -> [String: Int64] {
-        texts(of: file, in: group).reduce(into: [:]) { result, text in
-            let found = MachineStatistics.fields(in: text).compactMapValues(\.first)
-            result.merge(found) { max($0, $1) }
-        }
-    }
-
-    /// A file of a group, from each hierarchy that has it.
-    static func texts(of file: String, in group: String) -> [String] {
-        ((try? folders(of: group)) ?? []).compactMap { try? SystemFile.text(of: "\($0)/\(file)") }
     }
 
     private static func parts(of group: String) throws -> [String] {
@@ -193,7 +170,7 @@ package enum CgroupFolders {
 
     /// They stay where they are while the machine runs, and the table of mounts grows with every
     /// container, so it is read once.
-    private static func hierarchies() throws -> [Hierarchy] {
+    static func hierarchies() throws -> [Hierarchy] {
         if let known = known.withLock({ $0 }) { return known }
         let found = try mountedHierarchies()
         known.withLock { $0 = found }

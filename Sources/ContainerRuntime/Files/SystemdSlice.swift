@@ -13,7 +13,7 @@ package struct SystemdSlice: Sendable {
     package init(cgroup: String) {
         // A dash in a unit's name means nesting.
         let names: [String] = cgroup.splitBytes(separator: "/").map {
-            String($0.map { $0 == "-" ? "_" : $0 })
+            $0.splitBytes(separator: "-", omittingEmptySubsequences: false).joined(separator: "_")
         }
         parts = names.indices.map { names[...$0].joined(separator: "-") + ".slice" }
     }

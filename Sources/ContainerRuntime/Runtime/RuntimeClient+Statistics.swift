@@ -23,7 +23,7 @@ extension RuntimeClient {
                 statistics.inodes[folder] = usage.inodes
             }
             for (uid, group) in groups {
-                statistics.podProcesses[uid] = CgroupFolders.processes(in: group)
+                statistics.podProcesses[uid] = CgroupReader(group).processes
             }
             for container in answer.messages(1) { statistics.add(container, groups) }
             return statistics
@@ -61,10 +61,10 @@ extension MachineStatistics {
         container.swapBytes = Int64(clamping: value(5, 3))
         container.writtenInodes = Int64(clamping: value(4, 4))
         if let podGroup = groups[uid] {
-            let group = "\(podGroup)/\(message.message(1).text(1))"
+            let group = CgroupReader("\(podGroup)/\(message.message(1).text(1))")
             container.read(group)
             // The containers of a Pod share its network.
-            if podInterfaces[uid] == nil, let process = CgroupFolders.anyProcess(in: group) {
+            if podInterfaces[uid] == nil, let process = group.anyProcess {
                 podInterfaces[uid] = Interface.all(of: process)
             }
         }
@@ -74,11 +74,12 @@ extension MachineStatistics {
 
 extension ContainerStatistics {
     /// What only its control group tells, by the names of version 2 or of version 1.
-    fileprivate mutating func read(_ group: String) {
-        diskIO = DiskCounters { CgroupFolders.texts(of: $0, in: group) }.byDevicePath
-        let memory = CgroupFolders.numbers(of: "memory.stat", in: group)
+    fileprivate mutating func read(_ group: CgroupReader) {
+        diskIO = DiskCounters(read: group.texts).byDevicePath
+        let memory = group.numbers(["file", "total_cache"], of: "memory.stat")
         cachedBytes = memory["file"] ?? memory["total_cache"] ?? 0
-        let processor = CgroupFolders.numbers(of: "cpu.stat", in: group)
+        let processor = group.numbers(
+            ["nr_periods", "nr_throttled", "throttled_usec", "throttled_time"], of: "cpu.stat")
         periods = processor["nr_periods"] ?? 0
         throttledPeriods = processor["nr_throttled"] ?? 0
         let microseconds = processor["throttled_usec"]

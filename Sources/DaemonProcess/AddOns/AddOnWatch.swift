@@ -52,15 +52,16 @@ struct AddOnWatch {
 
     private mutating func run() async {
         var nextScan: Instant = .now
+        var isBusy: Bool = false
         while !Task.isCancelled {
-            if Instant.now >= nextScan {
+            if !isBusy || Instant.now >= nextScan {
                 await scan()
                 nextScan = .now + Self.period
             }
-            var isBusy: Bool = false
+            isBusy = false
             if let cluster = await shell.addOnInput { isBusy = await step(cluster) }
             let pause: Span = isBusy ? Self.busyPeriod : Self.period
-            try? await Task.sleep(for: .nanoseconds(pause.nanoseconds))
+            await Tick.wait(every: .nanoseconds(pause.nanoseconds))
         }
     }
 

@@ -54,7 +54,7 @@ package struct StaticPodWatch {
             for contents in folder.look(files, departed: names) {
                 tell(.file, StaticManifests(contents, prefix: "\(directory)/"), contentLog)
             }
-            try? await Task.sleep(for: Self.folderPeriod)
+            await Tick.wait(every: Self.folderPeriod)
         }
     }
 
