@@ -8,6 +8,7 @@ import HostSystem
 import Kubelet
 import NIOConcurrencyHelpers
 import NodeConfiguration
+import NodeMetrics
 import PKI
 import Raft
 
@@ -16,7 +17,8 @@ extension DaemonShell {
     /// By the name of the check in `podmesh doctor`.
     var problems: [String: [HostProblem]] {
         [
-            "disk": diskProblems, "fencing": fencingProblems, "certificates": certificateProblems,
+            "disk": diskProblems + slowDisk, "fencing": fencingProblems,
+            "certificates": certificateProblems,
             "quorum": quorumProblems + voterProblems,
             "backup": snapshots.status.problems, "network": pathProblems,
             "nftables": network.problems, "storage": StorageAgent.problems(storageReport),
@@ -41,6 +43,19 @@ extension DaemonShell {
         }
         guard core.raft.diskDelay(at: .now) > .seconds(3) else { return [] }
         return [HostProblem("the disk of the WAL is stalled", fix: "see dmesg and the disk's load")]
+    }
+
+    /// A voter's disk holds up every write to the API. An SSD takes a few milliseconds.
+    private var slowDisk: [HostProblem] {
+        guard !configuration.raft.neverVote, let usual = metrics.usualSyncDuration,
+            usual > .milliseconds(50)
+        else { return [] }
+        return [
+            HostProblem(
+                "the disk is slow: a write to the WAL takes \(usual.milliseconds) ms",
+                fix: "move \(configuration.dataDirectory) to an SSD, or set raft.neverVote if "
+                    + "three other nodes have one", isError: false)
+        ]
     }
 
     private var fencingProblems: [HostProblem] {

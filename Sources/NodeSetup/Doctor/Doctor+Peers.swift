@@ -1,5 +1,6 @@
 import Base
 import ClusterSetup
+import Glibc
 import HTTP
 package import HostSystem
 import NIOCore
@@ -15,11 +16,24 @@ extension Doctor {
     private static let skewSecondsMax: Int64 = 5
 
     var clock: [HostProblem] {
+        guard Systemd.isRunning else { return [] }
         let state: String? = try? SystemCommand.run(
             "timedatectl", ["show", "--value", "--property=NTPSynchronized"])
-        guard Systemd.isRunning, state == "no\n" else { return [] }
-        return [HostProblem("the clock is not synchronized", fix: Self.clockFix, isError: false)]
+        var problems: [(message: String, fix: String)] = []
+        if state == "no\n" { problems.append(("the clock is not synchronized", Self.clockFix)) }
+        if !Self.timeKeepers.contains(where: { access($0, F_OK) == 0 }) {
+            let message: String =
+                "there is no real-time clock, so after a power cut the node may take its "
+                + "certificates for not yet valid"
+            problems.append((message, "apt install fake-hwclock"))
+        }
+        return problems.map { HostProblem($0.message, fix: $0.fix, isError: false) }
     }
+
+    /// A real-time clock, and the files in which services carry the time across a boot.
+    private static let timeKeepers: [String] = [
+        "/sys/class/rtc/rtc0", "/etc/fake-hwclock.data", "/var/lib/systemd/timesync/clock",
+    ]
 
     /// Where this node's clock differs from another's.
     package func clockSkew() async throws -> [HostProblem] {
