@@ -106,9 +106,5 @@ package struct BackupObjects: Sendable {
 
 extension Node {
     /// Older nodes run no backups, and start Pods on a PVC that is being restored.
-    package var supportsBackups: Bool {
-        let version: [Int] = (metadata.annotations[Self.versionAnnotation] ?? "")
-            .splitBytes(separator: ".").compactMap { Int($0) }
-        return !version.lexicographicallyPrecedes([0, 16])
-    }
+    package var supportsBackups: Bool { runs(atLeast: [0, 16]) }
 }

@@ -11,6 +11,8 @@ struct ObservedDocuments: Sendable {
     var serviceNamespaces: Set<String> = []
     /// The first list of Pods was handed over, so that orphans can be told from Pods.
     var hasStarted = false
+    /// By node.
+    var architectures: [String: String] = [:]
 }
 
 extension DaemonCore {
@@ -53,6 +55,11 @@ extension DaemonCore {
         stepKubelet(.volumesChanged(volumes.map { ($0, $1) }), at: now)
         let node = ObjectKey(.nodes, name: name)
         stepKubelet(.nodeChanged(object(node)), at: now)
+        observed.architectures = [:]
+        for (key, json) in objects(in: .resource(group: "", resource: "nodes")) {
+            observed.architectures[key.name] = Node(json).architecture
+        }
+        stepKubelet(.architectures(Set(observed.architectures.values)), at: now)
         let documents = observed.documents.sorted()
         stepKubelet(.documentsChanged(documents.map { ($0, object($0)) }), at: now)
         tellServices(of: observed.serviceNamespaces.sorted(), at: now)
@@ -79,6 +86,10 @@ extension DaemonCore {
                 }
             case .nodes:
                 if key.name == name { stepKubelet(.nodeChanged(json), at: now) }
+                let architecture: String? = json.flatMap { Node($0).architecture }
+                guard observed.architectures[key.name] != architecture else { break }
+                observed.architectures[key.name] = architecture
+                stepKubelet(.architectures(Set(observed.architectures.values)), at: now)
             case .services:
                 if observed.serviceNamespaces.contains(key.namespace) {
                     stepKubelet(.serviceChanged(key, json), at: now)

@@ -19,6 +19,8 @@ struct ImageTrack: Sendable {
     var isRegular = false
     /// The last round found nothing that could go.
     var wasUseless = false
+    /// Those of all Nodes; nil until the daemon has told them.
+    var architectures: Set<String>?
 }
 
 /// Removes images when the disk that holds them fills, those unused for longest first
@@ -75,6 +77,7 @@ extension KubeletCore {
         images.uses = fresh
         node.images = present
         imageAccess.keepOnly(Set(present.flatMap(\.names)))
+        publishUnsupportedImages()
     }
 
     /// The names of all images that a Pod of this machine runs, has run or is about to, as long as

@@ -114,6 +114,7 @@ package struct KubeletCore: Sendable {
         case .machine(let facts): onMachine(facts)
         case .nodeWarning(let reason, let text): recordOnNode(reason, text, isWarning: true, now)
         case .hostProblem(let problem): node.hostProblem = problem
+        case .architectures(let all): onArchitectures(all)
         case .nodeAnnotation(let name, let value):
             node.annotations[name] = value.map(JSON.string) ?? .null
         case .runtimeReady(let isReady, let message):

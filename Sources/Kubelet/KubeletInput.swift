@@ -14,6 +14,8 @@ package enum KubeletInput: Sendable {
     /// Why the machine cannot start Pods or load its rules, though the runtime is ready; nil if it
     /// can.
     case hostProblem(String?)
+    /// Those of all Nodes; given at the start, and when they change.
+    case architectures(Set<String>)
     /// Keeps an annotation of the Node at this value; nil keeps it absent.
     case nodeAnnotation(String, String?)
     /// This machine was in contact with the cluster at that instant, and knows what was decided

@@ -117,6 +117,42 @@ extension JourneyTests {
                 "FailoverUndone", saying: "gives way to one on \(victim)")
         }
 
+        /// A Node that a client has made stands in for an arm64 machine; `test-vms` has a real one.
+        @Test func `a mixed cluster knows each image's platforms, and its index`() async throws {
+            for tag in ["amd64", "arm64"] {
+                try await cluster.pushImage("multi:\(tag)", megabytes: 1)
+            }
+            try await cluster.pushImage("single:1", megabytes: 1)
+            try await cluster.onHost(
+                "registry index multi:1 amd64 arm64; registry index multi:narrow amd64")
+            // All three names are one image, whose runtime lists a digest for each.
+            let images = ["multi:amd64", "multi:narrow", "multi:1", "single:1"]
+            try await start(images.indices.map { Self.workload("app-\($0)", image: images[$0]) })
+            try await cluster.apply(
+                "---\n{apiVersion: v1, kind: Node, metadata: {name: board},"
+                    + " status: {nodeInfo: {architecture: arm64}}}")
+            var digests: [String] = []
+            for index in images.indices {
+                digests.append(
+                    try await cluster.kubectl(
+                        "get", "pods", "--selector", "app=app-\(index)", "--output",
+                        "jsonpath={.items[0].status.containerStatuses[0].imageID}"
+                    ).output)
+            }
+            var listed = ""
+            _ = try? await eventually("the images are listed") {
+                listed = try await cluster.kubectl(
+                    "get", "node", victim, "--output",
+                    #"jsonpath={.metadata.annotations.podmesh\.io/unsupported-images}"#
+                ).output
+                return listed.contains("single:1") && listed.contains("multi:narrow")
+            }
+            try await cluster.change("delete", "node", "board")
+            #expect(Set(digests).count == 4, "\(digests)")
+            #expect(digests.map(listed.contains) == [true, true, false, true], "\(listed)")
+            #expect(images.map(listed.contains) == [true, true, false, true], "\(listed)")
+        }
+
         @Test func `Pods with hostPath data wait for it, and say so`() async throws {
             try await cluster.apply(
                 """

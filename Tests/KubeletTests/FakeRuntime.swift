@@ -60,6 +60,7 @@ struct FakeRuntime {
     var updateError: String?
     var statistics = MachineStatistics(time: WallTime(seconds: 0))
     var imageSize: UInt64 = 1_000
+    var architectures: [String: Set<String>] = [:]
     /// Whom images name as their user.
     var imageUserName = ""
     var imageUser: Int64?
@@ -190,6 +191,7 @@ struct FakeRuntime {
                         var image = self.image(name)
                         if imported.contains(name) { image.repoDigests = [] }
                         image.sizeBytes = imageSize
+                        image.architectures[name] = architectures[name]
                         return image
                     }))
         case .removeImage(let id):

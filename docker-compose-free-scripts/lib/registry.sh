@@ -37,5 +37,26 @@ push_image() {
         "oci-archive:$1" "docker://$network.1:5000/library/$2"
 }
 
+# push_index NAME:TAG ARCHITECTURE…: makes a multi-platform image of those pushed as
+# NAME:ARCHITECTURE.
+push_index() {
+    manifests=http://$network.1:5000/v2/library/${1%:*}/manifests
+    tag=${1#*:} entries='' type=application/vnd.oci.image
+    shift
+    for variant in "$@"; do
+        curl --silent --show-error --fail --noproxy '*' --header "Accept: $type.manifest.v1+json" \
+            --output "$state/registry/manifest" "$manifests/$variant"
+        entries=$entries${entries:+,}$(
+            printf '{"mediaType": "%s", "digest": "sha256:%s", "size": %s,
+                "platform": {"os": "linux", "architecture": "%s"}}' "$type.manifest.v1+json" \
+                "$(sha256sum <"$state/registry/manifest" | cut -d ' ' -f 1)" \
+                "$(stat --format %s "$state/registry/manifest")" "$variant"
+        )
+    done
+    curl --silent --show-error --fail --noproxy '*' --request PUT "$manifests/$tag" \
+        --header "Content-Type: $type.index.v1+json" --data "{\"schemaVersion\": 2,
+            \"mediaType\": \"$type.index.v1+json\", \"manifests\": [$entries]}"
+}
+
 # Prints a node's registries.yaml.
 mirror_settings() { say "mirrors: {docker.io: {endpoint: ['http://$network.1:5000']}}"; }

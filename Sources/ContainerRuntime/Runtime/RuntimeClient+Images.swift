@@ -4,11 +4,18 @@ import SwiftProtobuf
 
 extension RuntimeClient {
     /// Nil when the image is not on the machine.
-    func imageStatus(_ image: String, _ options: CallOptions) async throws -> ImageState? {
+    ///
+    /// - Parameter name: what the image was asked for by, if `image` is its ID.
+    func imageStatus(
+        _ image: String, named name: String? = nil, _ options: CallOptions
+    ) async throws -> ImageState? {
         do {
             let answer = try await images.imageStatus(
                 .with { $0.image.image = image }, options: options)
-            return answer.hasImage ? ImageState(answer.image) : nil
+            guard answer.hasImage else { return nil }
+            var state: ImageState = ImageState(answer.image)
+            await orderDigests(of: &state, for: name ?? image)
+            return state
         } catch let error as RPCError where error.code == .notFound {
             return nil
         }
@@ -37,7 +44,7 @@ extension RuntimeClient {
                     $0.auth.password = credential.password
                 }
             }, options: options)
-        return try await imageStatus(pulled.imageRef, options)
+        return try await imageStatus(pulled.imageRef, named: image, options)
     }
 
     func listImages(_ options: CallOptions) async throws -> [ImageState] {

@@ -25,6 +25,8 @@ package final class RuntimeClient: Sendable {
     /// The name of its pause image, once known.
     let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
+    /// Where each image runs, by the digest of its index or manifest.
+    let architectures: NIOLockedValueBox<[String: Set<String>]> = NIOLockedValueBox([:])
     /// The path of the runtime's socket.
     let endpoint: String
     package let driver: (any BuiltInDriver)?
@@ -67,8 +69,7 @@ package final class RuntimeClient: Sendable {
             group.addTask { try await self.connection.runConnections() }
             group.addTask {
                 let shims = ForgottenShims(of: self.endpoint)
-                while true {
-                    try await Task.sleep(for: ForgottenShims.period)
+                while await Tick.wait(every: ForgottenShims.period) {
                     try await onBlockingThread { shims.end() }
                     try await onBlockingThread {
                         StaleNamespaceFiles.remove(runtimeSocket: self.endpoint)
@@ -195,7 +196,7 @@ package final class RuntimeClient: Sendable {
             return try await HealthProbe.check(
                 host: host, port: port, service: service, timeout: timeout)
         case .listImages:
-            return .images(try await listImages(options))
+            return .images(await addingArchitectures(to: try await listImages(options)))
         case .removeImage(let id):
             try await removeImage(id, options)
         case .statistics(let podRoot, let folders, let groups, let claims):

@@ -64,6 +64,9 @@ package struct FailoverObstacle: Sendable, Equatable {
     static let affinity: Self = Self(
         .placement, "no other node matches its node selector or affinity",
         fix: "label another node")
+    static let platform: Self = Self(
+        .image, "its images have no variant for the architecture of the other nodes",
+        fix: "use multi-platform images, or add a node of this node's architecture")
     static let taints: Self = Self(
         .placement, "the other nodes are cordoned or have taints that it does not tolerate",
         fix: "uncordon one, or add a toleration")

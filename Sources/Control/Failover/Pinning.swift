@@ -11,12 +11,13 @@ struct Pinning {
     private let volumes: [VolumeRecord]
     private let tolerations: [Toleration]
     private let drivers: DriverRules
+    private let unsupportedArchitectures: Set<String>
     /// Without the Pod itself.
     private var topology: TopologyRules
 
     /// In the order in which they are checked.
     private static let order: [FailoverObstacle] = [
-        .onlyNode, .volumes, .drivers, .affinity, .taints, .resources, .topology,
+        .onlyNode, .volumes, .drivers, .affinity, .platform, .taints, .resources, .topology,
     ]
 
     init(of record: PodRecord, in state: ClusterState) {
@@ -25,6 +26,7 @@ struct Pinning {
         volumes = state.lastingClaims(of: pod).compactMap(state.volume(of:))
         tolerations = pod.pod.tolerations
         drivers = DriverRules(of: pod, in: state)
+        unsupportedArchitectures = state.unsupportedArchitectures(of: pod)
         topology = TopologyRules(of: pod, in: state)
         if let home = pod.nodeName.flatMap(state.node(named:)) {
             topology.count(pod, on: home, -1, for: pod, in: state)
@@ -68,6 +70,7 @@ struct Pinning {
         else { return .volumes }
         guard drivers.missingDriver(on: node) == nil else { return .drivers }
         guard NodeAffinity.allows(pod.pod, on: node) else { return .affinity }
+        guard !unsupportedArchitectures.contains(node.architecture) else { return .platform }
         guard !Scheduler.untolerated(Self.lasting(state.effectiveTaints(of: node)), by: tolerations)
         else { return .taints }
         guard !pod.hostPorts.contains(where: state.ledger(node.name).hostPorts.clash),
@@ -79,7 +82,8 @@ struct Pinning {
     /// Whether two versions of a Node differ in nothing that could pin a Pod.
     static func areAlike(_ old: NodeRecord, _ new: NodeRecord) -> Bool {
         old.labels == new.labels && old.allocatable == new.allocatable
-            && old.isUnschedulable == new.isUnschedulable
+            && old.isUnschedulable == new.isUnschedulable && old.architecture == new.architecture
+            && old.unsupportedImages == new.unsupportedImages
             && lasting(old.taints) == lasting(new.taints)
     }
 

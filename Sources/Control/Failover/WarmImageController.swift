@@ -31,6 +31,7 @@ package enum WarmImageController: Controller {
             guard let old = change.old.map({ Node($0.json) }),
                 let new = change.new.map({ Node($0.json) }), new.warmImageSpace != nil,
                 old.warmImageSpace == nil || old.isUnschedulable != new.isUnschedulable
+                    || old.unsupportedImages != new.unsupportedImages
             else { return [] }
             return state.replicaCounts.keys.map(key)
         case .configMaps where change.old == nil:

@@ -15,8 +15,11 @@ extension Scheduler {
         let isChoosy: Bool = NodeAffinity.isSet(in: pod.pod)
         let hasNominees: Bool = state.hasNominees
         let request: NodeTable.Amounts = NodeTable.Amounts(pod.requests)
+        let unsupported: Set<String> = state.unsupportedArchitectures(of: pod)
         return positions.filter { position in
-            guard loads[position].hasRoom(for: request) else { return false }
+            guard loads[position].hasRoom(for: request),
+                unsupported.isEmpty || !unsupported.contains(nodes[position].architecture)
+            else { return false }
             guard isPlain, loads[position].isOpen,
                 !hasNominees || state.nominees(of: nodes[position].name).isEmpty
             else {
@@ -54,6 +57,9 @@ extension Scheduler {
         }
         guard NodeAffinity.allows(pod.pod, on: node) else {
             return refusal("node(s) didn't match Pod's node affinity/selector")
+        }
+        if state.unsupportedArchitectures(of: pod).contains(node.architecture) {
+            return refusal("node(s) had an architecture that the Pod's images do not support")
         }
         return refusals(
             of: node, with: state.ledger(node.name, before: pod), for: pod, volumes, topology)

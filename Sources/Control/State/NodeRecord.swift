@@ -21,6 +21,9 @@ package struct NodeRecord: Sendable, Equatable {
     /// It may have more images, which are smaller.
     let isImageListFull: Bool
     let warmImageSpace: Int64?
+    let architecture: String
+    /// See ``Node/unsupportedImagesAnnotation``.
+    let unsupportedImages: [String: Set<String>]
     let isShuttingDown: Bool
     /// Its daemon has announced a restart, which extends the leases of its Pods.
     let isRestarting: Bool
@@ -59,6 +62,8 @@ package struct NodeRecord: Sendable, Equatable {
         images = sizes
         isImageListFull = node.json["status"]?["images"]?.array?.count ?? 0 >= Node.imagesMax
         warmImageSpace = node.warmImageSpace
+        architecture = node.architecture ?? ""
+        unsupportedImages = node.unsupportedImages
         isShuttingDown = node.isShuttingDown
     }
 

@@ -28,9 +28,5 @@ package struct TunnelPeers: Sendable, Equatable {
         stages.map { $1 == .trial ? "\($0)?" : $0 }.sorted().joined(separator: ",")
     }
 
-    static func isUnderstood(by node: Node) -> Bool {
-        let version: [Int] = (node.metadata.annotations[Node.versionAnnotation] ?? "")
-            .splitBytes(separator: ".").compactMap { Int($0) }
-        return !version.lexicographicallyPrecedes([0, 16])
-    }
+    static func isUnderstood(by node: Node) -> Bool { node.runs(atLeast: [0, 16]) }
 }

@@ -135,6 +135,7 @@ struct ContainerBuilder {
         result.labels = PodLabels.labels(of: pod)
         result.labels[PodLabels.containerName] = container.name
         result.annotations = annotations(container, attempt: attempt)
+        result.annotations[PodLabels.imageID] = image.repoDigests.first
         result.logPath = PodPaths.relativeLog(container.name, attempt: attempt)
         result.stdin = container.json["stdin"]?.bool ?? false
         result.stdinOnce = container.json["stdinOnce"]?.bool ?? false

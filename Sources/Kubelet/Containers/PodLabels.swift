@@ -18,6 +18,9 @@ enum PodLabels {
     static let users = "podmesh.io/users"
     /// podmesh's own: the devices of a sandbox's Pod.
     static let devices: String = "podmesh.io/devices"
+    /// podmesh's own: the digest by which a container's image was chosen. The runtime reports any
+    /// of the image's digests.
+    static let imageID: String = "podmesh.io/image-id"
     /// podmesh's own: the cgroup of a sandbox's Pod.
     static let cgroup = "podmesh.io/cgroup"
 

@@ -317,7 +317,7 @@ extension ContainerInstance {
         attempt = state.attempt
         phase = .created
         image = state.image
-        imageID = state.imageID
+        imageID = state.annotations[PodLabels.imageID] ?? state.imageID
         hash = state.annotations[PodLabels.containerHash] ?? ""
         startedAt = state.startedAt
     }

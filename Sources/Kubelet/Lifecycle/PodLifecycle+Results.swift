@@ -464,7 +464,9 @@ extension ContainerTrack {
         ended.reason = state.reason.isEmpty
             ? (state.exitCode == 0 ? "Completed" : "Error") : state.reason
         ended.message = state.message
-        if !state.imageID.isEmpty { ended.imageID = state.imageID }
+        if !state.imageID.isEmpty {
+            ended.imageID = state.annotations[PodLabels.imageID] ?? state.imageID
+        }
         // The wall clock may jump; the end is never before the start that was seen here.
         let age = max(.zero, turn.wall - (state.finishedAt ?? turn.wall))
         let end = Instant(nanoseconds: turn.instant.nanoseconds &- age.nanoseconds)

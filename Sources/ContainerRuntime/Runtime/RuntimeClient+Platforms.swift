@@ -1,0 +1,86 @@
+import GRPCCore
+import JSON
+import Kubelet
+import NIOConcurrencyHelpers
+import Objects
+
+/// What containerd knows of an image's manifests, and CRI does not tell. Another runtime leaves it
+/// unknown.
+extension RuntimeClient {
+    /// The limit of registries.
+    private static let manifestBytesMax: UInt64 = 4 << 20
+    /// The architecture of the nodes that run an image, by the one that it states.
+    private static let hosts: [String: String] = [
+        "amd64": "amd64", "x86_64": "amd64", "386": "amd64",
+        "arm64": "arm64", "aarch64": "arm64", "arm": "arm64",
+    ]
+
+    /// An image has a digest for each way in which it was pulled, such as its index and one
+    /// platform's manifest. This puts first the one that the name has resolved to.
+    func orderDigests(of image: inout ImageState, for name: String) async {
+        guard image.repoDigests.count > 1 else { return }
+        var request: WireMessage = WireMessage()
+        request.append(1, ImageReference.listed(name))
+        guard let record = try? await callContainerd("images.v1.Images", "Get", request).message(1),
+            let index = image.repoDigests.firstIndex(
+                of: "\(ImageReference.repository(name))@\(record.message(3).text(2))")
+        else { return }
+        image.repoDigests.swapAt(0, index)
+    }
+
+    func addingArchitectures(to images: [ImageState]) async -> [ImageState] {
+        guard let list = try? await callContainerd("images.v1.Images", "List", WireMessage())
+        else { return images }
+        let known: [String: Set<String>] = architectures.withLockedValue { $0 }
+        var byDigest: [String: Set<String>] = [:]
+        var byName: [String: Set<String>] = [:]
+        for record in list.messages(1) {
+            let digest: String = record.message(3).text(2)
+            if byDigest[digest] == nil { byDigest[digest] = known[digest] }
+            if byDigest[digest] == nil { byDigest[digest] = try? await readArchitectures(digest) }
+            byName[record.text(1)] = byDigest[digest]
+        }
+        architectures.withLockedValue { [byDigest] in $0 = byDigest }
+        return images.map { image in
+            var image: ImageState = image
+            for name in image.tags + image.repoDigests { image.architectures[name] = byName[name] }
+            return image
+        }
+    }
+
+    /// Of an index or a manifest. A variant that states none may run anywhere.
+    private func readArchitectures(_ digest: String) async throws -> Set<String> {
+        let document: JSON = try await readBlob(digest)
+        var platforms: [JSON?] = document["manifests"]?.array?.map { $0["platform"] } ?? []
+        if let configuration = document["config"]?["digest"]?.string {
+            platforms = [try await readBlob(configuration)]
+        }
+        let found: [String] = platforms.flatMap { platform -> [String] in
+            guard let stated = platform?["architecture"]?.string, !stated.isEmpty else {
+                return Array(Self.hosts.values)
+            }
+            return platform?["os"]?.string == "windows" ? [] : Self.hosts[stated].map { [$0] } ?? []
+        }
+        return Set(found)
+    }
+
+    private func readBlob(_ digest: String) async throws -> JSON {
+        var request: WireMessage = WireMessage()
+        request.append(1, digest)
+        let bytes: [UInt8] = try await connection.serverStreaming(
+            request: ClientRequest(message: request, metadata: Self.containerdMetadata),
+            descriptor: MethodDescriptor(
+                fullyQualifiedService: "containerd.services.content.v1.Content", method: "Read"),
+            serializer: WireSerializer(), deserializer: WireDeserializer(),
+            options: .within(.now + .seconds(5))
+        ) { response in
+            var bytes: [UInt8] = []
+            for try await piece in response.messages {
+                bytes += piece.message(2).bytes
+                if bytes.count > Self.manifestBytesMax { break }
+            }
+            return bytes
+        }
+        return try JSON(parsing: bytes)
+    }
+}
