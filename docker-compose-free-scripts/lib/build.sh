@@ -5,8 +5,10 @@
 . "$scripts/lib/cache.sh"
 
 # "release", or "quick": that leaves out the optimizer for the targets that were edited since the
-# last release build, and for those that use them. Each has its directory in .build.
+# last release build, and for those that use them. cross.sh adds "arm64". Each has its directory in
+# .build.
 flavor=release
+swift_options=
 test_program=podmeshPackageTests.xctest
 
 # swift_release SUBCOMMAND ARGUMENT…: every script passes the same options, because SwiftPM
@@ -15,8 +17,9 @@ swift_release() {
     subcommand=$1
     shift
     # Else SwiftPM lists a package's traits in random order, and takes that for other options.
+    # shellcheck disable=SC2086 # A list.
     SWIFT_DETERMINISTIC_HASHING=1 swift "$subcommand" --configuration release \
-        -debug-info-format none "$@"
+        -debug-info-format none $swift_options "$@"
 }
 
 # logged FILE COMMAND…: shows the output of the command and copies it to the file. Paths in the
@@ -50,7 +53,7 @@ build() (
     flock --nonblock 9 || { say "waiting for another build in $cache" && flock 9; }
     remove_stale_products
     synchronize >>"$cache/edited"
-    if [ "$flavor" = release ]; then
+    if [ "$flavor" != quick ]; then
         rm "$cache/edited"
     else
         PODMESH_UNOPTIMIZED=$(sort --unique "$cache/edited" | xargs)

@@ -26,12 +26,15 @@ make_busybox() {
     remove_tree "$tree"
 }
 
+# make_pause [ARCHITECTURE COMPILER…]
 make_pause() {
+    platform=${1:-}
+    if [ $# = 0 ]; then set -- cc; else shift; fi
     tree=$images/tree
     remove_tree "$tree"
     mkdir -p "$tree"
-    cc -static -O2 -s -o "$tree/pause" "$scripts/images/pause.c"
-    pack_image podmesh.local/pause:1 "$tree" '"Entrypoint": ["/pause"]'
+    "$@" -static -O2 -s -o "$tree/pause" "$scripts/images/pause.c"
+    pack_image podmesh.local/pause:1 "$tree" '"Entrypoint": ["/pause"]' "$platform"
     remove_tree "$tree"
 }
 

@@ -33,9 +33,12 @@ collect_notices() {
         package_notices "$directory"
     done
     resources=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
-    notice "Swift's runtime, Foundation and Dispatch" "$resources/../../share/swift/LICENSE.txt"
+    licence=$resources/../../share/swift/LICENSE.txt
+    # Debian's Swift has it where all its packages do.
+    [ -e "$licence" ] || licence=/usr/share/doc/swiftlang/copyright
+    notice "Swift's runtime, Foundation and Dispatch" "$licence"
     # These come without their licences, which Debian's packages of them have.
     notice "ICU, in Foundation" /usr/share/doc/icu-devtools/copyright
     notice "LibYAML, in Yams" /usr/share/doc/libyaml-0-2/copyright
-    notice "The GNU C Library, in the pause image" /usr/share/doc/libc6/copyright
+    notice "The GNU C Library, in the pause image" "${sysroot:-}"/usr/share/doc/libc6/copyright
 }

@@ -9,8 +9,8 @@ add_blob() {
 
 descriptor() { printf '{"mediaType": "%s", "digest": "sha256:%s", "size": %s' "$1" "$digest" "$size"; }
 
-# pack_image REFERENCE FOLDER CONFIG: an OCI archive of one layer, $images/NAME.tar, where CONFIG
-# is the inside of the image's "config" object.
+# pack_image REFERENCE FOLDER CONFIG [ARCHITECTURE]: an OCI archive of one layer, $images/NAME.tar,
+# where CONFIG is the inside of the image's "config" object.
 pack_image() {
     layout=$images/layout
     remove_tree "$layout"
@@ -21,7 +21,7 @@ pack_image() {
     layer=$(descriptor application/vnd.oci.image.layer.v1.tar)}
     printf '{"architecture": "%s", "os": "linux", "config": {%s},
         "rootfs": {"type": "layers", "diff_ids": ["sha256:%s"]}}' \
-        "$(dpkg --print-architecture)" "$3" "$digest" >"$layout/config"
+        "${4:-$(dpkg --print-architecture)}" "$3" "$digest" >"$layout/config"
     add_blob "$layout" "$layout/config"
     config=$(descriptor application/vnd.oci.image.config.v1+json)}
     printf '{"schemaVersion": 2, "config": %s, "layers": [%s]}' "$config" "$layer" >"$layout/manifest"

@@ -2,6 +2,9 @@
 # and a registry. They come from Debian 14, and are unpacked into a folder, so that no service of
 # theirs begins to run on the computer. Sourced after common.sh and cache.sh.
 
+# shellcheck source=/dev/null
+. "$scripts/lib/debian.sh"
+
 # make_newer_runtime: fills the folder that PODMESH_RUNTIME can name.
 make_newer_runtime() {
     link_cached newer-runtime "$(cksum <"$scripts/lib/runtime.sh")"
@@ -19,28 +22,6 @@ make_newer_runtime() {
     done
     mv "$new/usr" "$runtime"
     remove_tree "$new"
-}
-
-# unpack_debian SUITE DIRECTORY PACKAGE…: without their dependencies.
-unpack_debian() {
-    new=$2
-    remove_tree "$new"
-    mkdir -p "$new/apt/lists/partial" "$new/apt/parts"
-    echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]' \
-        "http://deb.debian.org/debian $1 main" >"$new/apt/sources.list"
-    shift 2
-    newer_apt update
-    (cd "$new/apt" && newer_apt download "$@")
-    for package in "$new"/apt/*.deb; do dpkg-deb --extract "$package" "$new"; done
-    remove_tree "$new/apt"
-}
-
-# newer_apt ARGUMENTS…: apt-get with lists of its own, so that the computer's stay as they are.
-newer_apt() {
-    apt-get --quiet=2 --option Dir::Etc::SourceList="$new/apt/sources.list" \
-        --option Dir::Etc::SourceParts="$new/apt/parts" --option Dir::Cache="$new/apt" \
-        --option Dir::State::Lists="$new/apt/lists" --option Dir::State::Status=/dev/null \
-        --option APT::Sandbox::User=root "$@"
 }
 
 # mount_runtime FOLDER: inside of a machine, puts the folder's programs in place of the computer's.

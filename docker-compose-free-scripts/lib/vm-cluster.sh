@@ -11,13 +11,18 @@ reaches_all() {
 is_healthy() { on "$1" podmesh doctor | grep '^ok  *node$'; }
 # install_package DEB N
 install_package() {
-    put "$2" "$1" /root/podmesh_amd64.deb
+    put "$2" "$1" /root/podmesh_new.deb
     on "$2" 'DEBIAN_FRONTEND=noninteractive apt install --yes --reinstall ./podmesh_*.deb' \
         >"$work/vm-$2/apt.log" 2>&1 || fail "apt failed on vm-$2: $(tail "$work/vm-$2/apt.log")"
 }
 boot() {
     power_on_vm "$1"
     await "vm-$1 boots" on "$1" true
+}
+# The registry lacks its image, and the retries take CPU.
+stop_traefik() {
+    await "Traefik is off" kubectl patch configmap podmesh-settings --namespace kube-system \
+        --patch '{"data": {"addons.traefik": "false"}}'
 }
 deploy() {
     on 1 cat /etc/podmesh/kubeconfig >"$KUBECONFIG"
@@ -44,4 +49,15 @@ address: $network.1$2
 failureDetection: patient
 containerRuntime: {endpoint: /run/containerd/containerd.sock}
 END
+}
+
+is_sticky() {
+    for _ in 1 2 3 4 5 6; do
+        timeout 20 busybox wget -Y off -qO- "172.30.78.1$1:$port" || echo
+    done | uniq --count | grep '^ *6 web'
+}
+test_affinity() {
+    kubectl patch service web --patch '{"spec": {"type": "NodePort", "sessionAffinity": "ClientIP"}}'
+    port=$(kubectl get service web --output jsonpath='{.spec.ports[0].nodePort}')
+    for number in 1 2 3; do await "session affinity works on vm-$number" is_sticky $number; done
 }

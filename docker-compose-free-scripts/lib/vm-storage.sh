@@ -49,9 +49,7 @@ test_backup() {
 
 test_storage() {
     on 1 cat /etc/podmesh/kubeconfig >"$KUBECONFIG"
-    # The registry lacks its image, and the retries take CPU.
-    kubectl patch configmap podmesh-settings --namespace kube-system \
-        --patch '{"data": {"addons.traefik": "false"}}'
+    stop_traefik
     # Under emulation, one of Ceph's tools may exceed its time limit.
     await "vm-3 stores" on 3 podmesh storage enable --size 2Gi --default
     deploy_store

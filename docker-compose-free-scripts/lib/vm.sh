@@ -6,6 +6,7 @@
 make_vm() {
     mkdir -p "$work/vm-$1"
     cp --sparse always "$work/$2/disk" "$work/$2/vmlinuz" "$work/$2/initrd.img" "$work/vm-$1"
+    echo "$2" >"$work/vm-$1/suite"
     ip tuntap add "tap$1" mode tap
     ip link set "tap$1" master vms up
 }
@@ -13,11 +14,18 @@ make_vm() {
 # power_on_vm N: under software emulation, which works wherever this script does.
 power_on_vm() {
     vm=$work/vm-$1
-    qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2G -display none -daemonize -pidfile "$vm/pid" \
+    case $(cat "$vm/suite") in
+    *:arm64) board="aarch64 -machine virt -cpu cortex-a76" console=ttyAMA0 ;;
+    *) board="x86_64 -cpu Nehalem" console=ttyS0 ;;
+    esac
+    # shellcheck disable=SC2086 # The program's name, and its options.
+    qemu-system-$board -accel tcg -m 2G -display none -daemonize -pidfile "$vm/pid" \
         -serial "file:$vm/console.log" -kernel "$vm/vmlinuz" -initrd "$vm/initrd.img" \
         -drive "file=$vm/disk,format=raw,if=virtio" -device virtio-rng-pci \
-        -nic "tap,ifname=tap$1,script=no,downscript=no,model=virtio,mac=02:00:00:00:00:0$1" \
-        -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off net.ifnames=0 \
+        -netdev "tap,id=lan,ifname=tap$1,script=no,downscript=no" \
+        -device "virtio-net-pci,netdev=lan,romfile=,mac=02:00:00:00:00:0$1" \
+        -append "root=/dev/vda rw console=$console quiet mitigations=off net.ifnames=0 \
+            ${kernel_options:-} \
             systemd.wants=systemd-network-generator.service systemd.wants=systemd-networkd.service \
             systemd.hostname=vm-$1 ip=172.30.78.1$1::172.30.78.1:255.255.255.0:vm-$1:eth0:off"
 }
