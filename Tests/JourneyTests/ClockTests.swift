@@ -43,12 +43,6 @@ extension Cluster {
             kubectl wait --for condition=Ready pod/\(name) node/\(node) --timeout 10s
             """)
     }
-
-    fileprivate func waitForVoters() async throws {
-        try await eventually("all nodes vote") {
-            try await !shell("machine-2", "podmesh members").output.contains("learner")
-        }
-    }
 }
 
 extension JourneyTests {

@@ -70,6 +70,25 @@ extension Cluster {
         guard result.succeeded else { throw Failed("\(result)") }
     }
 
+    /// A new node is Ready before it is promoted.
+    func waitForVoters() async throws {
+        try await eventually("all nodes vote") {
+            try await !shell("machine-2", "podmesh members").output.contains("learner")
+        }
+    }
+
+    /// Drops the Raft messages to a node meanwhile. Its gossip goes on.
+    func blockRaft(of name: String, while body: () async throws -> Void) async throws {
+        try await shell(
+            name,
+            """
+            nft 'table ip raft { chain c { type filter hook input priority 0;
+                tcp dport 7947 drop; tcp sport 7947 drop; }; }'
+            """)
+        try await body()
+        try await shell(name, "nft delete table ip raft")
+    }
+
     /// Stops a daemon with SIGTERM, and lets the next one start after a pause.
     func restartDaemonInOrder(of name: String, after pause: Duration = .zero) async throws {
         guard let daemon = try machine(name).daemonPID else { throw Failed("\(name) is off") }

@@ -106,17 +106,19 @@ extension JourneyTests {
         }
 
         @Test func `the virtual address stays through a change of leader`() async throws {
+            try await cluster.waitForVoters()
             var holder = try await cluster.leader()
-            // Without a quorum the leader steps down, and then any node may be elected.
+            // The holder loses its Raft links, but not gossip, until another node is elected. If
+            // that outlasts its lease, the address moves too.
             try await eventually(within: .seconds(120), "another node than the holder leads") {
                 holder = try #require(await cluster.virtualAddressHolders().first)
                 guard try await cluster.leader() == holder else { return true }
-                let others = cluster.names.filter { $0 != holder }
-                for name in others { try await cluster.perform("pause", name) }
-                try await eventually("it has stepped down") {
-                    try await cluster.status(of: holder).raft.role != "leader"
+                let other = try #require(cluster.names.first { $0 != holder })
+                try await cluster.blockRaft(of: holder) {
+                    try await eventually("another node is elected") {
+                        try await cluster.status(of: other).raft.leader ?? holder != holder
+                    }
                 }
-                for name in others { try await cluster.perform("resume", name) }
                 try await cluster.waitUntilAllReady()
                 return false
             }

@@ -64,15 +64,10 @@ extension JourneyTests {
         }
 
         @Test func `doctor does not advise recovery while the voters are alive`() async throws {
-            try await cluster.shell(
-                "machine-2",
-                """
-                nft 'table ip raft { chain c { type filter hook input priority 0;
-                    tcp dport 7947 drop; tcp sport 7947 drop; }; }'
-                """)
-            try await cluster.waitForDoctor(on: "machine-2", saying: "are alive")
-            try await cluster.shell(
-                "machine-2", "! podmesh doctor | grep recover; nft delete table ip raft")
+            try await cluster.blockRaft(of: "machine-2") {
+                try await cluster.waitForDoctor(on: "machine-2", saying: "are alive")
+                try await cluster.shell("machine-2", "! podmesh doctor | grep recover")
+            }
         }
 
         @Test func `ranges, a partial file and a proxy outlast a reboot`() async throws {
