@@ -1,5 +1,5 @@
-/// The pause of a loop that polls. All such loops wake at the same moments: to wake an idle CPU
-/// costs more than most of their work.
+/// The pause of a loop that polls. Loops that use it wake at the same moments: to wake an idle
+/// CPU costs more than most of their work.
 package enum Tick {
     private static let origin: ContinuousClock.Instant = .now
 

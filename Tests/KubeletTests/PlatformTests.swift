@@ -33,4 +33,40 @@ import Testing
         world.run(for: .seconds(10))
         #expect(published == ["arm64": ["single"]])
     }
+
+    @Test func `a listing without platforms leaves the list as it is`() {
+        world.send(.architectures(["amd64", "arm64"]))
+        world.runtime.architectures = [:]
+        world.run(for: .minutes(6))
+        #expect(published == ["arm64": ["single"]])
+    }
+
+    @Test(arguments: [
+        (["aarch64"], true), (["arm"], true), (["amd64", ""], true),
+        (["386", "riscv64"], false), ([], false),
+    ])
+    func `an image runs where one of its variants does`(stated: [String], runs: Bool) {
+        world.runtime.architectures["single"] = Set(stated)
+        world.send(.architectures(["amd64", "arm64"]))
+        world.run(for: .minutes(6))
+        #expect(published == (runs ? [:] : ["arm64": ["single"]]))
+    }
+
+    @Test func `a namespace with many images does not crowd out another`() {
+        let many = (0..<10).map { pod in (0..<30).map { "example.com/a:\(pod)-\($0)" } }
+        for (index, images) in (many + [["example.com/z:1"]]).enumerated() {
+            world.runtime.images.formUnion(images)
+            for image in images { world.runtime.architectures[image] = ["amd64"] }
+            let containers: [JSON] = images.enumerated().map {
+                ["name": .string("c\($0)"), "image": .string($1), "imagePullPolicy": "Never"]
+            }
+            var pod = makePod("pod-\(index)", spec: ["containers": .array(containers)])
+            pod[path: ["metadata", "namespace"]] = index < many.count ? "greedy" : "modest"
+            world.apply(pod)
+        }
+        world.send(.architectures(["amd64", "arm64"]))
+        world.run(for: .minutes(6))
+        #expect(published?["arm64"]?.count == 256)
+        #expect(published?["arm64"]?.contains("example.com/z:1") == true)
+    }
 }

@@ -35,6 +35,24 @@ import Testing
         try #require(cluster.world.run(within: .seconds(70)) { cluster.isAtFullStrength })
     }
 
+    @Test(arguments: [Shape.plain, .statefulSet])
+    func `failover passes over a node that cannot run the image`(shape: Shape) throws {
+        let cluster = SimulatedCluster(World(seed: 811, machines: 3))
+        let world = cluster.world
+        world.setArchitecture("arm64", of: 2)
+        world.publishImage("app:1", pullSeconds: 1, only: ["amd64"])
+        try #require(cluster.form())
+        cluster.patch("/api/v1/nodes/machine-3", ["spec": ["unschedulable": true]])
+        try start(shape, in: cluster)
+        cluster.patch("/api/v1/nodes/machine-3", ["spec": ["unschedulable": false]])
+        world.run(for: .seconds(35))
+        try #require(world.liveContainers == [1, 1, 0])
+        world.crash(1)
+        #expect(world.run(within: .seconds(10)) { world.liveContainers == [2, 0, 0] })
+        world.run(for: .minutes(4))
+        #expect(world.liveContainers == [2, 0, 0] && world.violation == nil)
+    }
+
     @Test(arguments: Shape.allCases, [true, false])
     func `failover places them as fresh scheduling does`(shape: Shape, isWarm: Bool) throws {
         let (cluster, fresh) = (try cluster(), try cluster())

@@ -9,11 +9,6 @@ import Objects
 extension RuntimeClient {
     /// The limit of registries.
     private static let manifestBytesMax: UInt64 = 4 << 20
-    /// The architecture of the nodes that run an image, by the one that it states.
-    private static let hosts: [String: String] = [
-        "amd64": "amd64", "x86_64": "amd64", "386": "amd64",
-        "arm64": "arm64", "aarch64": "arm64", "arm": "arm64",
-    ]
 
     /// An image has a digest for each way in which it was pulled, such as its index and one
     /// platform's manifest. This puts first the one that the name has resolved to.
@@ -48,23 +43,19 @@ extension RuntimeClient {
         }
     }
 
-    /// Of an index or a manifest. A variant that states none may run anywhere.
+    /// Of an index or a manifest. One that is too large or does not parse has none.
     private func readArchitectures(_ digest: String) async throws -> Set<String> {
-        let document: JSON = try await readBlob(digest)
+        guard let document = try await readBlob(digest) else { return [] }
         var platforms: [JSON?] = document["manifests"]?.array?.map { $0["platform"] } ?? []
-        if let configuration = document["config"]?["digest"]?.string {
-            platforms = [try await readBlob(configuration)]
+        if let digest = document["config"]?["digest"]?.string {
+            guard let configuration = try await readBlob(digest) else { return [] }
+            platforms = [configuration]
         }
-        let found: [String] = platforms.flatMap { platform -> [String] in
-            guard let stated = platform?["architecture"]?.string, !stated.isEmpty else {
-                return Array(Self.hosts.values)
-            }
-            return platform?["os"]?.string == "windows" ? [] : Self.hosts[stated].map { [$0] } ?? []
-        }
-        return Set(found)
+        let linux: [JSON?] = platforms.filter { $0?["os"]?.string != "windows" }
+        return Set(linux.map { $0?["architecture"]?.string ?? "" })
     }
 
-    private func readBlob(_ digest: String) async throws -> JSON {
+    private func readBlob(_ digest: String) async throws -> JSON? {
         var request: WireMessage = WireMessage()
         request.append(1, digest)
         let bytes: [UInt8] = try await connection.serverStreaming(
@@ -81,6 +72,6 @@ extension RuntimeClient {
             }
             return bytes
         }
-        return try JSON(parsing: bytes)
+        return try? JSON(parsing: bytes)
     }
 }

@@ -139,7 +139,7 @@ package struct ImageState: Sendable, Equatable {
     package var repoDigests: [String]
     /// Such as `docker.io/library/busybox:latest`.
     package var tags: [String] = []
-    /// Those of the nodes that can run it, by its tags and digests. Only lists of images have them.
+    /// What its Linux variants state, by its tags and digests. Only lists of images have them.
     package var architectures: [String: Set<String>] = [:]
     /// The runtime keeps it whatever happens (CRI `pinned`).
     package var isPinned = false

@@ -40,6 +40,9 @@ struct VirtualImages: Sendable {
             if !knobs.presentImages.contains(name) {
                 image.tags.removeAll { pulled[name]?.contains($0) != true }
             }
+            for listed in image.tags + image.repoDigests {
+                image.architectures[listed] = knobs.architectures[name]
+            }
             return image
         }
     }
@@ -79,8 +82,9 @@ struct VirtualImages: Sendable {
 }
 
 extension World {
-    /// Puts an image into the registry.
-    package func publishImage(_ name: String, pullSeconds: Int64) {
+    /// Puts an image into the registry, for all architectures or only some.
+    package func publishImage(_ name: String, pullSeconds: Int64, only: Set<String>? = nil) {
+        plan.runtime.architectures[name] = only
         plan.runtime.registryImages.insert(name)
         plan.runtime.pullTimes[name] = .seconds(pullSeconds)
     }

@@ -26,6 +26,7 @@ final class VirtualMachine {
     /// Its configuration, which the daemon reads when it starts.
     var neverVotes: Bool = false
     var labels: [String: String] = [:]
+    var architecture: String = "amd64"
     var isPowered = false
     var isPaused = false
     /// What it promised is lost: it left for good, or its disk is damaged. It never comes back

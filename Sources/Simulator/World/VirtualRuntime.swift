@@ -27,6 +27,8 @@ package struct RuntimeKnobs: Sendable {
     package var registryImages: Set<String> = ["httpd"]
     /// Those that take longer to pull than ``pullMax``, unless their layers are there.
     package var pullTimes: [String: Span] = [:]
+    /// Those of the images that do not run everywhere.
+    var architectures: [String: Set<String>] = [:]
     /// How many outages the registry is in. Pulls then time out.
     var registryOutages: Int = 0
 

@@ -58,7 +58,9 @@ extension World {
         if machine.number == 0 { give(.bootstrap(firstDocuments), to: machine) }
         startDriver(on: machine)
         let ready = now + machine.random.span(from: .milliseconds(30), to: plan.runtime.bootMax)
-        for input in [KubeletInput.machine(Self.facts), .runtimeReady(true, message: "")] {
+        var facts: MachineFacts = Self.facts
+        facts.architecture = machine.architecture
+        for input in [KubeletInput.machine(facts), .runtimeReady(true, message: "")] {
             queue.add(
                 .input(machine: machine.number, life: machine.life, .kubelet(input)), at: ready)
         }

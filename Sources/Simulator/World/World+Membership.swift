@@ -34,6 +34,11 @@ extension World {
         machines[number].labels["topology.kubernetes.io/zone"] = zone
     }
 
+    /// Sets the architecture that the node reports from its next start.
+    package func setArchitecture(_ architecture: String, of number: Int) {
+        machines[number].architecture = architecture
+    }
+
     /// Whether the node votes or leads, by its own log.
     package func hasVote(_ number: Int) -> Bool {
         guard let raft = machines[number].core?.raft else { return false }
