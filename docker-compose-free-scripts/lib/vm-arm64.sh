@@ -21,7 +21,7 @@ forecast_says() { on 1 podmesh failover | grep "$1"; }
 
 # A PVC that the board has backed up is restored on amd64, and each reads the other's snapshot.
 test_mixed_backups() {
-    on 1 "mkdir /srv/backups; exportfs -o rw,no_root_squash $network.0/24:/srv/backups"
+    on 1 "mkdir -p /srv/backups/restic; exportfs -o rw,no_root_squash $network.0/24:/srv/backups"
     for number in 2 3; do on $number "mount --mkdir $network.11:/srv/backups /srv/backups"; done
     for number in 1 2; do on $number "podmesh snapshot save /srv/backups/$number.snapshot"; done
     expect "amd64 reads arm64's snapshot" on 1 podmesh snapshot status /srv/backups/2.snapshot
@@ -43,9 +43,14 @@ END
     kubectl patch configmap podmesh-settings --namespace kube-system \
         --patch '{"data": {"restic.repository": "/srv/backups/restic"}}'
     await "the volume is backed up" on 1 podmesh backup now
-    kubectl cordon vm-2 vm-3
+    kubectl apply --filename - <<END
+---
+{apiVersion: v1, kind: PersistentVolumeClaim,
+  metadata: {name: copy, annotations: {volume.kubernetes.io/selected-node: vm-1}},
+  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}
+END
+    kubectl wait --for 'jsonpath={.status.phase}=Bound' pvc/copy --timeout 300s
     await "a copy is restored" on 1 podmesh backup restore --pvc data --as copy --yes
-    kubectl uncordon vm-2 vm-3
     expect "amd64 has the file" on 1 'grep aarch64 /var/lib/podmesh/volumes/*/file'
 }
 
@@ -85,8 +90,10 @@ test_arm64() {
     kubectl cordon vm-1
     await "the multi-platform image is warm on the board" forecast_says 'multi .* moves .*vm-2'
     await "the other is to wait" forecast_says 'deployment/single: .*cordoned'
+    stop_registry
     cut_vm_power 3
-    await "the board takes over the replica" runs_on vm-2 multi
+    await "the board takes over the replica, by its index's digest" runs_on vm-2 multi
+    start_registry
     expect "it gets no Pod that it cannot run" \
         test "$(kubectl get pods --selector app=single --output name | wc --lines)" = 1
     kubectl uncordon vm-1

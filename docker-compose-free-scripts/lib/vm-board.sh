@@ -49,6 +49,10 @@ power_off_board() {
 
 doctor_says() { on 2 podmesh doctor | grep "$1"; }
 
+write_often() {
+    for number in $(seq 40); do kubectl label pod alone --overwrite "write=$number" >/dev/null; done
+}
+
 # As a Raspberry Pi comes: no real-time clock, and no memory cgroup.
 test_unprepared_board() {
     boot_board cloud-arm64 cgroup_disable=memory initcall_blacklist=pl031_driver_init
@@ -70,8 +74,10 @@ test_board_alone() {
     stop_traefik
     await "a Pod is created" kubectl run alone --image busybox -- sleep 3600
     await "it runs" sh -c 'kubectl exec alone -- uname -m | grep aarch64'
+    write_often
+    expect "the disk is fast enough" on 2 '! podmesh doctor | grep "the disk is slow"'
     on 2 'systemctl set-property --runtime podmesh IOWriteIOPSMax="/dev/vda 5"'
-    for number in $(seq 40); do kubectl label pod alone --overwrite "write=$number" >/dev/null; done
+    write_often
     expect "doctor finds a slow disk" doctor_says 'disk: the disk is slow'
     on 2 'systemctl set-property --runtime podmesh IOWriteIOPSMax='
     on 2 podmesh reset --yes
