@@ -101,8 +101,8 @@ extension Traefik {
             "volumes": [["name": "tmp", "emptyDir": [:]]],
         ]
         // Every cluster starts with both replicas on its first node. This change of the template
-        // moves one when the second node joins, which a mere preference would never do.
-        if surroundings.hasSeveralNodes, !surroundings.options.runsOnEveryNode {
+        // moves one when the second server joins, which a mere preference would never do.
+        if surroundings.hasSeveralServers, !surroundings.options.runsOnEveryNode {
             let term: JSON = [
                 "topologyKey": "kubernetes.io/hostname", "labelSelector": ["matchLabels": labels],
                 "matchLabelKeys": ["pod-template-hash"],
@@ -111,6 +111,12 @@ extension Traefik {
                 "podAntiAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": [term]]
             ]
         }
+        // Traefik may read every Secret.
+        let server: JSON = ["key": .string(Node.workerLabel), "operator": "DoesNotExist"]
+        pod[path: ["affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution"]] =
+            [
+                "nodeSelectorTerms": [["matchExpressions": [server]]]
+            ]
         return pod
     }
 

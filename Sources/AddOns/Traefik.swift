@@ -8,7 +8,7 @@ import Store
 package struct Traefik: Sendable {
     /// What the manifests depend on in the cluster, and so equally on all nodes.
     struct Surroundings: Equatable, Sendable {
-        var hasSeveralNodes: Bool = false
+        var hasSeveralServers: Bool = false
         var hasOtherClass: Bool = false
         var otherDefaultClass: String?
         var hasOtherTraefik: Bool = false
@@ -73,8 +73,15 @@ package struct Traefik: Sendable {
     mutating func adapt(to snapshot: Snapshot, _ settings: ClusterSettings) {
         let others: [JSON] = snapshot.list(.every(.ingressClasses))
             .filter { $0.key.name != Self.name }.map(\.document.json)
+        var servers: Int = 0
+        snapshot.forEach(in: .every(.nodes)) { key, _ in
+            // Cheaper to parse than the Node, and there before it.
+            let record: Key = Key(group: "podmesh.io", resource: "machines", name: key.name)
+            if snapshot[record]?.json["worker"] == nil { servers += 1 }
+            return servers < 2
+        }
         let found: Surroundings = Surroundings(
-            hasSeveralNodes: snapshot.count(.every(.nodes)) > 1, hasOtherClass: !others.isEmpty,
+            hasSeveralServers: servers > 1, hasOtherClass: !others.isEmpty,
             otherDefaultClass: others.map { ObjectMeta($0["metadata"] ?? [:]) }.first {
                 $0.annotations[Self.defaultClassAnnotation] == "true"
             }?.name,

@@ -20,6 +20,8 @@ package struct BackupClaim: Sendable, Equatable {
     package let claim: VolumeClaim
     /// Nil until the PVC and the volume name each other.
     package let volume: PersistentVolume?
+    /// A worker never gets the repository's credentials.
+    fileprivate var isOnWorker: Bool = false
 
     package init(_ claim: VolumeClaim, _ volume: PersistentVolume?) {
         self.claim = claim
@@ -43,6 +45,7 @@ package struct BackupClaim: Sendable, Equatable {
         if claim.metadata.annotations[Self.annotation] == "false" { return "it has opted out" }
         if isEphemeral { return "it is ephemeral" }
         if volume == nil { return "it is not bound" }
+        if isOnWorker { return "its volume is on a worker" }
         return place == nil ? "its class is neither local nor replicated" : nil
     }
 
@@ -66,7 +69,7 @@ package struct BackupObjects: Sendable {
     /// Nil while backups are off.
     package var settings: ResticSettings?
     package var ledger: BackupLedger?
-    package var nodes: [Node] = []
+    package var nodes: [Node] = [] { didSet { findWorkers() } }
     /// By UID.
     package private(set) var claims: [String: BackupClaim] = [:]
 
@@ -75,6 +78,14 @@ package struct BackupObjects: Sendable {
     package mutating func setClaims(_ all: [VolumeClaim], volumes: [PersistentVolume]) {
         let named: [String: PersistentVolume] = Dictionary(volumes.map { ($0.name, $0) }) { $1 }
         claims = Dictionary(all.map { ($0.uid, BackupClaim($0, named[$0.volumeName])) }) { $1 }
+        findWorkers()
+    }
+
+    private mutating func findWorkers() {
+        let workers: Set<String?> = Set(nodes.filter(\.isWorker).map(\.name))
+        for (uid, claim) in claims {
+            claims[uid]?.isOnWorker = workers.contains(claim.volume?.homeNode)
+        }
     }
 
     package var sortedClaims: [BackupClaim] {

@@ -6,7 +6,7 @@ import ReplicatedStorage
 /// Decides from the ledger what one node does next.
 ///
 /// A local PVC belongs to its node, a replicated one to the coordinator of replicated storage, and
-/// everything else to the first live node by name.
+/// everything else to the first live server by name.
 struct BackupPlanner {
     /// A new PVC holds little, and its Pod may not be ready for its hooks.
     private static let firstDelay: Span = .minutes(60)
@@ -19,7 +19,8 @@ struct BackupPlanner {
     private var objects: BackupObjects { view.objects }
 
     static func coordinator(_ view: BackupView) -> String? {
-        view.objects.nodes.lazy.filter { view.alive.contains($0.name) && $0.supportsBackups }
+        view.objects.nodes.lazy
+            .filter { view.alive.contains($0.name) && $0.supportsBackups && !$0.isWorker }
             .map(\.name).min()
     }
 

@@ -39,7 +39,8 @@ package struct RestoreRequest: Sendable {
         let storage: StorageClass? = classes.first { $0.name == claim.className }
         let isReplicated: Bool =
             existing?.volume.map { $0.image != nil } ?? storage?.isReplicated ?? false
-        let isHomeReady: Bool = objects.node(named: backup.label.node)?.isReady == true
+        let former: Node? = objects.node(named: backup.label.node)
+        let isHomeReady: Bool = former?.isReady == true && former?.isWorker == false
         home = isReplicated ? "" : isHomeReady ? backup.label.node : node
 
         let advice: String = "delete it, or restore into another with --as"
@@ -53,6 +54,9 @@ package struct RestoreRequest: Sendable {
         }
         if case .local(_, let own) = existing?.place, objects.node(named: own)?.isReady != true {
             throw StorageError("PVC \(key.name) is on \(own), which is not Ready; \(advice)")
+        }
+        if case .local(_, let own) = existing?.place, objects.node(named: own)?.isWorker == true {
+            throw StorageError("PVC \(key.name) is on \(own), which is a worker; \(advice)")
         }
         guard !claim.isBeingDeleted else {
             throw StorageError("PVC \(key.name) is being deleted; wait until it is gone")

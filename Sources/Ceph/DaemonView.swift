@@ -58,14 +58,6 @@ package struct DaemonView: Sendable {
     }
 }
 
-extension Key {
-    package init(_ key: ObjectKey) {
-        self.init(
-            group: key.resource.group, resource: key.resource.plural, namespace: key.namespace,
-            name: key.name)
-    }
-}
-
 extension Document {
     /// With its resourceVersion.
     package var object: JSON? { StoredObject.read(bytes, resourceVersion: modRevision.number) }

@@ -6,6 +6,7 @@ import Foundation
 package import HostSystem
 import JSON
 package import NodeConfiguration
+package import Objects
 package import PKI
 
 /// How the command line shows what it found.
@@ -89,12 +90,18 @@ package struct ClusterAdministration: Sendable {
     }
 
     /// Puts a new token into the Store, where every machine finds it.
-    package func createToken(lifetimeSeconds: Int64) async throws(ShellError) -> JoinToken {
+    ///
+    /// - Parameter worker: makes it a token for workers, which get these labels and taints.
+    package func createToken(
+        lifetimeSeconds: Int64, worker: WorkerProfile? = nil
+    ) async throws(ShellError) -> JoinToken {
+        if worker != nil { _ = try await client.get(ClusterRoutes.workersPath) }
         let keyring = try await document(ClusterRoutes.keyringPath)
         let issuing = keyring["authorities"]?.array?.first { $0["isIssuing"]?.bool == true }
         let fingerprint = issuing?["fingerprint"]?.string ?? ""
         let token = JoinToken.make(fingerprint: fingerprint)
-        let secret = token.secretDocument(expiry: WallTime.now + .seconds(lifetimeSeconds))
+        let secret = token.secretDocument(
+            expiry: WallTime.now + .seconds(lifetimeSeconds), worker: worker)
         _ = try await client.post("/api/v1/namespaces/kube-system/secrets", secret.bytes)
         return token
     }

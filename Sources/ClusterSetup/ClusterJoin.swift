@@ -27,6 +27,8 @@ package struct JoinRequest: Codable, Sendable {
     package var version: String? = Version.text
     /// Nil from versions before 0.16, which are admitted without the check.
     package var callback: JoinCallback?
+    /// The public key, in Base64; nil from versions before 0.16, which cannot be workers.
+    package var wireGuardKey: String?
 }
 
 extension JoinRequest {
@@ -136,6 +138,9 @@ package struct ClusterJoin: Sendable {
             name: configuration.name.text, address: configuration.address, tokenID: token.id,
             tokenSecret: token.secret, publicKeyPEM: key.publicKeyPEM,
             meshPublicKey: mesh.publicKey, vaultKey: vaultKey.publicKey)
+        request.wireGuardKey = GossipIdentity(
+            secretKey: IdentityDirectory.Contents.wireGuardKey(from: vaultKey.secretKey)
+        ).map { Base64.encode($0.publicKey) }
         let answer: JoinAnswer = try await JoinCallback(
             udpPort: UInt16(configuration.mesh.port), tcpPort: UInt16(configuration.raft.port)
         ).listen(at: configuration.address) { callback throws(ShellError) in
@@ -157,6 +162,11 @@ package struct ClusterJoin: Sendable {
 
     private func fetchAuthority() async throws(ShellError) -> String {
         let response = try await ask(.trustingAnybody, .GET, Self.authorityPath, body: [])
+        guard response.code != 403 else {
+            throw ShellError(
+                .badRequest, "join through \(host):\(port)",
+                underlying: "that node is a worker; name a server with --server")
+        }
         // Two while the cluster changes its authority; the token's is the one to trust.
         let text = String(decoding: response.body, as: UTF8.self)
         let certificates = ClusterAuthority.certificates(inPEM: text)

@@ -15,7 +15,8 @@ package struct MachineCertificate {
     /// A machine's public keys and where it is.
     package struct Subject {
         package var name: MachineName
-        package var address: String
+        /// Nil for a worker, whose certificate names none.
+        package var address: String?
         package var publicKeyPEM: String
         package var meshPublicKey: [UInt8]
 
@@ -26,6 +27,10 @@ package struct MachineCertificate {
             self.address = address
             self.publicKeyPEM = publicKeyPEM
             self.meshPublicKey = meshPublicKey
+        }
+
+        package init(worker: MachineName, publicKeyPEM: String, meshPublicKey: [UInt8]) {
+            (name, self.publicKeyPEM, self.meshPublicKey) = (worker, publicKeyPEM, meshPublicKey)
         }
     }
 
@@ -42,14 +47,19 @@ package struct MachineCertificate {
             expiry: now + IdentityBook.certificateLifetime)
         // A node that joins adds its own when it has started.
         let others: [String] = name == configuration.name ? configuration.alternativeHosts : []
-        certificatePEM = try authority.issueMachine(
-            name, publicKeyPEM: subject.publicKeyPEM,
-            addresses: Self.addresses(of: subject.address, configuration) + others,
-            names: [
-                name.text, "localhost", "kubernetes", "kubernetes.default",
-                "kubernetes.default.svc",
-                "kubernetes.default.svc.\(configuration.dns.clusterDomain)",
-            ] + others.filter { IPv4Address($0) == nil }, serial: serial, at: now)
+        if let address = subject.address {
+            certificatePEM = try authority.issueMachine(
+                name, publicKeyPEM: subject.publicKeyPEM,
+                addresses: Self.addresses(of: address, configuration) + others,
+                names: [
+                    name.text, "localhost", "kubernetes", "kubernetes.default",
+                    "kubernetes.default.svc",
+                    "kubernetes.default.svc.\(configuration.dns.clusterDomain)",
+                ] + others.filter { IPv4Address($0) == nil }, serial: serial, at: now)
+        } else {
+            certificatePEM = try authority.issueWorker(
+                name, publicKeyPEM: subject.publicKeyPEM, serial: serial, at: now)
+        }
         guard let meshAuthority = GossipAuthority(seed: secrets.meshSecretKey),
             subject.meshPublicKey.count == GossipCertificate.publicKeyBytes
         else {
@@ -57,7 +67,7 @@ package struct MachineCertificate {
         }
         mesh = meshAuthority.certify(
             name: name, publicKey: subject.meshPublicKey, serial: serial,
-            expiry: certified.expiry)
+            expiry: certified.expiry, isWorker: subject.address == nil)
     }
 
     /// Where clients reach the API of the machine with that address.

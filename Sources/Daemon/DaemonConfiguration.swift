@@ -18,6 +18,10 @@ package struct DaemonConfiguration: Sendable {
     package var votersWanted: Int
     /// Asks the leader to keep this node a learner.
     package var neverVotes: Bool = false
+    package var isWorker: Bool {
+        get { api.isWorker }
+        set { api.isWorker = newValue }
+    }
     /// Drawn at random at each start; it tells this run's transactions from earlier ones.
     package var epoch: UInt64
     /// What the mesh knows this machine by; nil where datagrams are not sealed.
@@ -124,6 +128,19 @@ package struct DaemonLimits: Sendable, Equatable {
     package var compressionMembersMin: Int = 4
     /// Pods that new policies are told of in one step.
     package var policyLoadMax = 256
+    /// Requests that a worker may send at once, and then each second; further ones get 429.
+    package var workerBurst: Int = 2_000
+    package var workerRequestsPerSecond: Int = 50
+    /// So many bytes from a worker count as one more request.
+    package var workerRequestBytes: Int = 8 << 10
+    /// Further mirror Pods of a worker are rejected.
+    package var workerMirrorPodsMax: Int = 110
+    /// A worker's lease and margin together; servers wait no longer, whatever it gossips.
+    package static let workerLeaseMax: Span = .minutes(5)
+    /// How long each phase of a hurried CA rotation waits for live workers.
+    package var workerRotationWait: Span = .seconds(30)
+    /// A node that has reached no quorum so long after its start goes by its disk (``Recall``).
+    package var recallDelay: Span? = .seconds(30)
     /// Turns of the loop between sibling cores in one step; more means a loop without end.
     package var turnsMax = 10_000
 

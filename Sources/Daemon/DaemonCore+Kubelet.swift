@@ -1,3 +1,4 @@
+import APISchema
 import APIServer
 import Base
 import JSON
@@ -25,6 +26,12 @@ extension DaemonCore {
             // A leader that was removed would put its Node back before the others bar it. Its
             // kubelet may wait for the answer: nothing of it counts any more.
             guard !isRemoved else { return }
+            // The kubelet repeats a confirmation until it sees it.
+            if let revision = Mobility.revision(confirmedBy: write),
+                !mayConfirmFencing(ofRevision: revision)
+            {
+                return
+            }
             accept(.kubelet(ticket, write), at: now, into: &out)
         case .observe(let documents, let namespaces):
             observe(documents, namespaces, at: now)
@@ -117,7 +124,7 @@ extension DaemonCore {
     }
 
     func object(_ key: ObjectKey) -> JSON? {
-        store.snapshot[storeKey(key)].flatMap(Self.object)
+        localSnapshot[Key(key)].flatMap(Self.object)
     }
 
     private mutating func tellServices(of namespaces: [String], at now: Instant) {
@@ -132,7 +139,7 @@ extension DaemonCore {
     /// take a second.
     var boundPods: [(ObjectKey, JSON)] {
         var pods: [(ObjectKey, JSON)] = []
-        store.snapshot.forEach(in: .resource(group: "", resource: "pods")) { key, document in
+        localSnapshot.forEach(in: .resource(group: "", resource: "pods")) { key, document in
             if ownMention.isFound(in: document.bytes), let key = objectKey(key),
                 let json = Self.object(document), Pod(json).nodeName == configuration.name.text
             {
@@ -143,20 +150,33 @@ extension DaemonCore {
         return pods
     }
 
-    func storeKey(_ key: ObjectKey) -> Key {
-        Key(
-            group: key.resource.group, resource: key.resource.plural, namespace: key.namespace,
-            name: key.name)
-    }
-
     // MARK: Tokens
 
-    /// A token for a Pod is issued on the machine that the Pod is bound to, by the same rules as
-    /// one that a client asks for.
     private mutating func requestPodToken(
         _ ticket: Ticket, _ request: TokenRequest, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
+        if isRecalling, var token = worker?.tokens[request] {
+            // The kubelet asks again when the cluster is back.
+            token.expiresAt = wallTime + .minutes(60)
+            return stepKubelet(.token(ticket, .success(token)), at: now)
+        }
+        guard worker == nil else {
+            return askServer(.token(request), for: .token(ticket, request), at: now, into: &out)
+        }
+        switch tokenIssue(for: request, of: configuration.name) {
+        case .success(let issue): out.append(.issuePodToken(ticket, issue))
+        case .failure(let error): stepKubelet(.token(ticket, .failure(error)), at: now)
+        }
+    }
+
+    /// A kubelet gets a token by the same rules as a client that asks for one in its name.
+    mutating func tokenIssue(
+        for request: TokenRequest, of node: MachineName
+    ) -> Result<TokenIssue, StatusError> {
+        guard [request.namespace, request.serviceAccount].allSatisfy(Self.isPathSegment) else {
+            return .failure(StatusError(.badRequest, "invalid name of a ServiceAccount"))
+        }
         let audiences: JSON = request.audience.isEmpty ? [] : [.string(request.audience)]
         let body: JSON = [
             "apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest",
@@ -174,17 +194,24 @@ extension DaemonCore {
             + "\(request.serviceAccount)/token"
         let post = APIRequest(
             .post, path, contentType: "application/json", body: body.bytes,
-            credential: .user(.machine(configuration.name.text)))
-        switch api.handle(post, snapshot: store.snapshot, at: wallTime) {
-        case .issueToken(let issue): out.append(.issuePodToken(ticket, issue))
+            credential: .user(.machine(node.text)))
+        // What the API keeps of a Store cannot go back to an earlier state.
+        let current: APICore? = isRecalling ? api : nil
+        defer { if let current { api = current } }
+        switch api.handle(post, snapshot: localSnapshot, at: wallTime) {
+        case .issueToken(let issue): return .success(issue)
         case .respond(let response):
             let message = (try? JSON(parsing: response.body))?["message"]?.string
-            let error = StatusError(.notFound, message ?? "failed to issue a ServiceAccount token")
-            stepKubelet(.token(ticket, .failure(error)), at: now)
+            return .failure(StatusError(.notFound, message ?? Self.noToken))
         case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .gossip,
             .failover, .ask:
-            let error = StatusError(.internalError, "failed to issue a ServiceAccount token")
-            stepKubelet(.token(ticket, .failure(error)), at: now)
+            return .failure(StatusError(.internalError, Self.noToken))
         }
+    }
+
+    private static let noToken: String = "failed to issue a ServiceAccount token"
+
+    private static func isPathSegment(_ name: String) -> Bool {
+        StringFormat.dnsSubdomain.faults(of: name).isEmpty
     }
 }

@@ -21,6 +21,18 @@ extension DaemonCore {
         reloadBalancedAddresses()
     }
 
+    /// A worker's offer counts only if an administrator has labelled its Node.
+    mutating func noteAnnouncer(_ member: GossipMember, at now: Instant) {
+        guard member.name != configuration.name else { return }
+        let tags: MeshTags? = MeshTags(member.tags)
+        var offer: [IPv4Network] = tags?.announcedSubnets ?? []
+        if member.isWorker, !offer.isEmpty {
+            let node: Node? = object(ObjectKey(.nodes, name: member.name.text)).map(Node.init)
+            if node?.isWorker != true || node?.isExcludedFromLoadBalancers == true { offer = [] }
+        }
+        announcer.note(member.name, member.status, offer: offer, claim: tags?.addressClaim, at: now)
+    }
+
     mutating func onSecondaryAddresses(_ addresses: [SecondaryAddress]) {
         services.secondaryAddresses = addresses
         if !routes.isLoaded { reloadPinning() }

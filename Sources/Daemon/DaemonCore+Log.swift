@@ -33,7 +33,9 @@ extension DaemonCore {
         case .persist(let persist): out.append(.persist(persist))
         case .send(let name, let message):
             // A peer that the mesh does not know yet cannot be reached; Raft repeats.
-            guard let address = raftAddress(of: name) else { return }
+            guard let address = raftAddress(of: name), identities.worker(name) == nil else {
+                return
+            }
             var compresses: Bool = false
             if case .append = message,
                 raft.membership.voters.count + raft.membership.learners.count
@@ -42,6 +44,9 @@ extension DaemonCore {
                 compresses = gossip[name]?.takesCompressedLog == true
             }
             out.append(.sendRaft(to: name, address: address, message, compresses: compresses))
+        case .sendToWorker(let name, let message):
+            guard identities.worker(name) != nil else { return }
+            send(FeedCodec.encode(ServerMessage.lease(message)), to: name, into: &out)
         case .apply(let entries): apply(entries, at: now, into: &out)
         case .readReady(let ticket, let index):
             onReadReady(ticket, index)
@@ -139,6 +144,7 @@ extension DaemonCore {
         into out: inout Outbox<DaemonEffect>
     ) {
         guard !changes.isEmpty else { return }
+        feeds.onChanges(changes, store.snapshot)
         onIdentityChanges(changes, at: now, into: &out)
         var objects: [(ObjectKey, StoredObject?)] = []
         // Several objects may make one row; the last version holds what all of them say.
@@ -162,9 +168,11 @@ extension DaemonCore {
         if leadership.hasCache { stepControl(.changed(objects), at: now) }
         // While the publisher does not know all, its rows may lack what others say.
         if leadership.isControlling, !leadership.isLoading { publish(Array(rows.values), at: now) }
+        // The changes that a server applies meanwhile are older than what it has recalled.
+        guard !isRecalling else { return }
         let values = objects.map { ($0.0, $0.1?.json) }
         tellKubelet(values, at: now)
-        updateNetwork(values, into: &out)
+        updateNetwork(values, at: now, into: &out)
         updatePolicies(values)
     }
 
@@ -184,6 +192,7 @@ extension DaemonCore {
     mutating func onStoreReplaced(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         endWatches(into: &out)
         dropControlCache(at: now)
+        withFeeds(at: now, into: &out) { $0.onStoreReplaced(into: &$2) }
         identities = IdentityBook(store.snapshot)
         onIdentitiesChanged(at: now, into: &out)
         if observed.hasStarted {
@@ -195,7 +204,7 @@ extension DaemonCore {
 
     func objects(in range: KeyRange) -> [(ObjectKey, JSON)] {
         var objects: [(ObjectKey, JSON)] = []
-        for (key, document) in store.snapshot.list(range, after: nil, limit: .max) {
+        for (key, document) in localSnapshot.list(range, after: nil, limit: .max) {
             guard let key = objectKey(key), let json = Self.object(document) else { continue }
             objects.append((key, json))
         }

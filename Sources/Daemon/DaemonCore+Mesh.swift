@@ -18,6 +18,7 @@ extension DaemonCore {
         case .memberForgotten(let name):
             raftAddresses[name] = nil
             liveness.forget(name)
+            stepRaft(.worker(name, isKnown: false), at: now)
             virtualAddress.otherHolders[name] = nil
             services.forget(name)
             out.append(.memberForgotten(name))
@@ -27,6 +28,8 @@ extension DaemonCore {
         case .assignmentChanged(let entry):
             services.update(entry, pause: configuration.limits.servicesPause, at: now)
             contradict(entry, at: now)
+            if observed.hasStarted { worker?.saver.noteChange() }
+        case .unknownRows(let keys, let name): onUnknownRows(keys, ofWorker: name, at: now)
         case .publishRefused(let key, let verdict): onPublishRejected(key, verdict, at: now)
         case .tagsRefused: out.append(.mark("mesh tags refused"))
         case .malformed(let name, let error):
@@ -51,11 +54,10 @@ extension DaemonCore {
         membership.noteStatus(member.name, member.status, at: now)
         membership.noteTags(of: member, at: now)
         reviewRowSize(at: now)
-        let tags: MeshTags? = MeshTags(member.tags)
-        virtualAddress.otherHolders[member.name] = tags?.addressTerm
-        announcer.note(
-            member.name, member.status, offer: tags?.announcedSubnets ?? [],
-            claim: tags?.addressClaim, at: now)
+        virtualAddress.otherHolders[member.name] = MeshTags(member.tags)?.addressTerm
+        noteAnnouncer(member, at: now)
+        stepRaft(.worker(member.name, isKnown: member.isWorker), at: now)
+        withFeed(at: now, into: &out) { $0.note(member, into: &$1) }
         // An upgrade may lift the limit for nodes that wait.
         if raft.membership.learners.count + raft.membership.voters.count
             >= configuration.limits.membersBesideOldNodesMax
@@ -96,13 +98,13 @@ extension DaemonCore {
         guard let deadline = membership.deadline, deadline <= now else { return }
         membership.didLook()
         guard raft.role == .leader, !isLeaving else { return membership.stopLeading() }
-        let peers: [GossipMember] = gossip.sortedMembers
+        let peers: [GossipMember] = gossip.sortedMembers.filter { !$0.isWorker }
         let limit: NodeLimit = NodeLimit(configuration, membership: raft.membership, peers: peers)
         var view = MembershipPolicy.View(
             name: configuration.name, membership: raft.membership,
             members: peers.filter(limit.allows), caughtUp: raft.caughtUpLearners(at: now),
-            barred: identities.removed, votersWanted: configuration.votersWanted,
-            membersMax: limit.membersMax)
+            barred: identities.removed.union(identities.workers),
+            votersWanted: configuration.votersWanted, membersMax: limit.membersMax)
         view.upToDate = Set(raft.upToDateMembers(at: now))
         guard let change = membership.nextChange(view, at: now) else {
             return warnOfWaitingNodes(among: peers, limit, at: now)

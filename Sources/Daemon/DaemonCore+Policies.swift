@@ -26,12 +26,12 @@ extension DaemonCore {
     /// Begins anew with what the Store says now.
     mutating func restartPolicies() {
         policyState = PolicyState(isStale: true, isFollowing: true)
-        let documents = objects(in: .resource(Resource.networkPolicies))
+        let documents = objects(in: KeyRange(.networkPolicies))
         guard !documents.isEmpty else { return }
         policyState.policies = NetworkPolicies(bridge: configuration.bridge)
         policyState.load = PolicyState.Load()
         let node = ObjectKey(.nodes, name: configuration.name.text)
-        let others = objects(in: .resource(Resource.namespaces)) + [(node, object(node) ?? [:])]
+        let others = objects(in: KeyRange(.namespaces)) + [(node, object(node) ?? [:])]
         for (key, json) in documents + others { notePolicies(of: key, json) }
         loadPolicies()
     }
@@ -41,8 +41,8 @@ extension DaemonCore {
     mutating func loadPolicies() {
         guard let load = policyState.load else { return }
         let countMax = configuration.limits.policyLoadMax
-        let part = store.snapshot.list(
-            .resource(Resource.pods), after: load.last, limit: countMax)
+        let part = localSnapshot.list(
+            KeyRange(.pods), after: load.last, limit: countMax)
         for (key, document) in part {
             guard let key = objectKey(key), let json = Self.object(document) else { continue }
             notePolicies(of: key, json)
@@ -96,11 +96,5 @@ extension DaemonCore {
         var rules = policyState.policies?.makeRules() ?? PolicyRules()
         rules.isProvisional = !observed.hasStarted
         out.append(.setPolicyRules(rules))
-    }
-}
-
-extension KeyRange {
-    fileprivate static func resource(_ resource: Resource) -> KeyRange {
-        .resource(group: resource.group, resource: resource.plural)
     }
 }

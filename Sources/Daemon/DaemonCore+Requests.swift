@@ -87,6 +87,12 @@ extension DaemonCore {
         stepRaft(.readIndex(number), at: now)
     }
 
+    mutating func awaitReadIndex(for origin: PendingTable.Origin, at now: Instant) {
+        let number = enter(
+            origin, .awaitingReadIndex, until: now + configuration.limits.writeTimeout)
+        stepRaft(.readIndex(number), at: now)
+    }
+
     /// Brings a new cluster's first documents into the log, however long it takes.
     mutating func propose(_ operations: [Operation], at now: Instant) {
         let number = enter(.bootstrap(operations), .pausing, until: .distantFuture)
@@ -147,7 +153,9 @@ extension DaemonCore {
     mutating func evaluate(
         _ number: Ticket, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
-        guard let entry = pending[number] else { return }
+        guard let entry = pending[number],
+            worker == nil || !forward(number, entry.origin, at: now, into: &out)
+        else { return }
         let count = pending.countEvaluation(number)
         switch entry.origin {
         case .client(let ticket, let request):
@@ -164,16 +172,22 @@ extension DaemonCore {
                 into: &out)
         case .control(_, let write):
             let user = UserInfo.system("kube-controller-manager")
-            let outcome = api.handle(
-                write, by: user, snapshot: store.snapshot, at: wallTime,
-                after: pending.answers(for: number))
-            perform(outcome, number, evaluations: count, at: now, into: &out)
+            evaluate(write, number, by: user, evaluations: count, at: now, into: &out)
+        // A server's Store is then older than what its kubelet knows.
+        case .kubelet where isRecalling: pending.setPhase(number, .awaitingServer)
         case .kubelet(_, let write):
             let user = UserInfo.machine(configuration.name.text)
-            let outcome = api.handle(
-                write, by: user, snapshot: store.snapshot, at: wallTime,
-                after: pending.answers(for: number))
-            perform(outcome, number, evaluations: count, at: now, into: &out)
+            evaluate(write, number, by: user, evaluations: count, at: now, into: &out)
+        case .workerWrite(let call, let write):
+            guard let profile = identities.worker(call.worker) else {
+                return finish(number, .failure(IdentityBook.removedSelf), at: now)
+            }
+            evaluate(
+                write, number, by: .machine(call.worker.text), worker: profile, evaluations: count,
+                at: now, into: &out)
+        case .workerRead(let call):
+            pending.remove(number)
+            withFeeds(at: now, into: &out) { $0.onCurrent(call, into: &$2) }
         case .barrier(let ticket):
             pending.remove(number)
             out.append(.barrierPassed(ticket, nil))
@@ -192,6 +206,7 @@ extension DaemonCore {
             pending.remove(number)
             api.hasBeenCurrent = true
             upkeep.lookAgain(at: now)
+            recall.end(at: now)
             restartKubeletView(at: now)
             reloadNetwork(into: &out)
         case .bootstrap:
@@ -199,10 +214,20 @@ extension DaemonCore {
         }
     }
 
+    private mutating func evaluate(
+        _ write: ObjectWrite, _ number: Ticket, by user: UserInfo, worker: WorkerProfile? = nil,
+        evaluations: Int, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        let outcome = api.handle(
+            write, by: user, worker: worker, snapshot: store.snapshot, at: wallTime,
+            after: pending.answers(for: number))
+        perform(outcome, number, evaluations: evaluations, at: now, into: &out)
+    }
+
     /// Tells the API what a request needs besides the Store.
     mutating func prepareAPI(for request: APIRequest, at now: Instant) {
         if MachineContacts.matter(to: request) { api.contacts = machineContacts(at: now) }
-        if APICore.isAboutHealth(request) { api.hasLeader = raft.leader != nil }
+        if APICore.isAboutHealth(request) { api.hasLeader = (feedServer ?? raft.leader) != nil }
     }
 
     /// A list that goes on reads the revision it began with, as far as that is remembered.
@@ -292,10 +317,12 @@ extension DaemonCore {
     }
 
     /// Tells a controller or the kubelet what became of its write.
-    private mutating func finish(_ number: Ticket, _ result: WriteResult, at now: Instant) {
+    mutating func finish(_ number: Ticket, _ result: WriteResult, at now: Instant) {
         switch pending.remove(number)?.origin {
         case .control(let ticket, _): stepControl(.finished(ticket, result), at: now)
         case .kubelet(let ticket, _): stepKubelet(.written(ticket, result), at: now)
+        case .workerWrite(let call, _), .workerRead(let call):
+            feeds.respond(to: call, result.map(WorkerResponse.object))
         case .client, .barrier, .call, .identity, .synchronization, .bootstrap, nil: break
         }
     }
@@ -373,11 +400,11 @@ extension DaemonCore {
                 }
                 pending.remove(number)
                 out.append(.respond(ticket, response.finish(at: revision)))
-            case .control, .kubelet:
+            case .control, .kubelet, .workerWrite:
                 guard let response = proposal.response else { return }
                 finish(number, response.result(at: revision), at: now)
             case .identity: finishIdentity(number, nil, at: now, into: &out)
-            case .barrier, .call, .synchronization, .bootstrap:
+            case .barrier, .call, .synchronization, .bootstrap, .workerRead:
                 pending.remove(number)
             }
         case .conflict:
@@ -401,10 +428,10 @@ extension DaemonCore {
             switch entry.phase {
             case .pausing:
                 switch entry.origin {
-                case .client, .barrier, .call, .synchronization:
+                case .client, .barrier, .call, .synchronization, .workerRead:
                     pending.setPhase(number, .awaitingReadIndex)
                     stepRaft(.readIndex(number), at: now)
-                case .control, .kubelet, .identity, .bootstrap:
+                case .control, .kubelet, .identity, .bootstrap, .workerWrite:
                     evaluate(number, at: now, into: &out)
                 }
             case .committing(var proposal):
@@ -420,13 +447,13 @@ extension DaemonCore {
                     attention: now + configuration.limits.proposalRepeat)
             case .awaitingRevision:
                 evaluate(number, at: now, into: &out)
-            case .awaitingReadIndex, .awaitingIndex, .awaitingWebhooks:
+            case .awaitingReadIndex, .awaitingIndex, .awaitingWebhooks, .awaitingServer:
                 pending.setPhase(number, entry.phase)
             }
         }
     }
 
-    private mutating func fail(
+    mutating func fail(
         _ number: Ticket, _ error: StatusError, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
@@ -442,7 +469,7 @@ extension DaemonCore {
             let refusal: StoreRefusal = error == Self.tooLarge ? .tooLarge : .timedOut
             out.append(.answerCall(ticket, .refused(refusal)))
         case .identity: finishIdentity(number, error, at: now, into: &out)
-        case .control, .kubelet, .synchronization, .bootstrap, nil:
+        case .control, .kubelet, .synchronization, .bootstrap, .workerRead, .workerWrite, nil:
             finish(number, .failure(error), at: now)
         }
     }

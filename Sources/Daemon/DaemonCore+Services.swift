@@ -9,7 +9,7 @@ extension DaemonCore {
         if services.wake(at: now) {
             if !observed.hasStarted { restartPolicies() }
             // Where nobody speaks of Services, an old Store is better than none.
-            if observed.hasStarted || !services.areServicesKnown {
+            if worker == nil, observed.hasStarted || !services.areServicesKnown {
                 services.recovery = AssignmentRecovery(store.snapshot, rowBytesMax: rowBytesMax)
             }
         }
@@ -30,7 +30,7 @@ extension DaemonCore {
     /// Keeps the routes to the Pods of every other machine, what zones the machines are in, and
     /// the load balancer's pool.
     mutating func updateNetwork(
-        _ objects: [(ObjectKey, JSON?)], into out: inout Outbox<DaemonEffect>
+        _ objects: [(ObjectKey, JSON?)], at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
         for (key, json) in objects where key.resource == .services { notePinning(of: key, json) }
         guard routes.isLoaded else { return }
@@ -44,6 +44,9 @@ extension DaemonCore {
                 reloadLoadBalancer()
             }
             noteNodeZone(key.name, json)
+            if let member = MachineName(key.name).flatMap({ gossip[$0] }), member.isWorker {
+                noteAnnouncer(member, at: now)
+            }
             // Named without its argument, the method would be kept with a copy of this core.
             let route = json.flatMap { self.route($0) }
             routes.set(route, ofNode: key.name)

@@ -61,8 +61,9 @@ extension DaemonCore {
             out.append(.respond(ticket, .status(error)))
             return
         }
-        out.append(
-            .openStream(ticket, .remote(machine, host: member.address.ip, port: tags.api)))
+        let contact: MachineContact = MachineContact(
+            name: machine, host: member.address.ip, port: tags.api, isWorker: member.isWorker)
+        out.append(.openStream(ticket, .remote(contact)))
     }
 
     // MARK: Proxies

@@ -10,6 +10,7 @@ package struct MachineContact: Sendable, Equatable {
     package let name: MachineName
     package let host: String
     package let port: UInt16
+    package let isWorker: Bool
 }
 
 extension PodUsage {
@@ -67,7 +68,9 @@ extension DaemonCore {
             guard member.isLive, member.name != configuration.name,
                 let tags = MeshTags(member.tags)
             else { return nil }
-            return MachineContact(name: member.name, host: member.address.ip, port: tags.api)
+            return MachineContact(
+                name: member.name, host: member.address.ip, port: tags.api,
+                isWorker: member.isWorker)
         }
     }
 }

@@ -66,6 +66,12 @@ package struct DaemonCore: Sendable {
     let ownMention: NodeMention
     var policyState = PolicyState()
     var isLeaving = false
+    var feeds: FeedServer
+    /// Nil on a server.
+    var worker: WorkerState?
+    var recall: Recall = Recall()
+    /// On a worker: the entries of ``pending`` whose barrier a server is yet to be asked for.
+    private var barriers: [Ticket] = []
 
     /// When the shell must send `.wake`. Kept, not computed: whoever asks an actor's stored value
     /// for something computed copies all of that value first.
@@ -81,17 +87,19 @@ package struct DaemonCore: Sendable {
     private var controlEffects = Outbox<ControlEffect>()
     private var kubeletEffects = Outbox<KubeletEffect>()
 
+    /// - Parameter saved: a worker's, in place of the Store.
     package init(
         configuration: DaemonConfiguration, restored: RaftRestoredState, store: StoreCore,
-        random: Random, now: Instant, wallTime: WallTime
+        saved: SavedView = SavedView(), random: Random, now: Instant, wallTime: WallTime
     ) {
+        let store: StoreCore = configuration.isWorker ? saved.store : store
         var random = random
         func fork() -> Random { Random(seed: random.next()) }
         self.configuration = configuration
         self.store = store
         ownMention = NodeMention(of: configuration.name)
         identities = IdentityBook(store.snapshot)
-        upkeep.stored = IdentityBook(store, applying: restored.entries)
+        upkeep.stored = IdentityBook(store.applying(restored.entries).snapshot)
         upkeep.installedSerial = configuration.certificate?.serial
         if configuration.hasMoved { upkeep.noteMove(at: now) }
         self.wallTime = wallTime
@@ -124,6 +132,13 @@ package struct DaemonCore: Sendable {
         services = ServicePublisher(configuration)
         scans = ScanQueue(seats: configuration.limits.scanSeats)
         seeds = fork()
+        feeds = FeedServer(configuration)
+        if configuration.isWorker {
+            worker = WorkerState(
+                feed: FeedClient(configuration, random: fork()),
+                lease: WorkerLease(log, random: &random, at: now), tokens: saved.tokens,
+                savedRows: saved.table)
+        }
         api.refresh(from: store.snapshot)
         view = RequestView(
             number: 0, snapshot: store.snapshot, standing: .following, api: api,
@@ -181,7 +196,15 @@ package struct DaemonCore: Sendable {
             stepGossip(.datagram(from: from, address: address, payload: payload), at: now)
         case .state(let from, let payload):
             stepGossip(.reliable(from: from, payload: payload), at: now)
-        case .start(let seeds): onStart(seeds, at: now)
+        case .workerGossip(let from, let address, let payload):
+            stepGossip(.fromWorker(from, address: address, payload: payload), at: now)
+        case .feed(let from, true, let frame): onFrame(frame, ofWorker: from, at: now, into: &out)
+        case .feed(let from, false, let frame): onFrame(frame, ofServer: from, at: now, into: &out)
+        case .signedForWorker(let call, let result, let certified):
+            onSigned(for: call, result, certified, at: now, into: &out)
+        case .certify(let keys): askServer(.certify(keys), for: .certificates, at: now, into: &out)
+        case .viewSaved(let outcome): worker?.saver.finish(outcome, at: now)
+        case .start(let seeds): onStart(seeds, at: now, into: &out)
         case .raft(let from, let message): stepRaft(.message(from: from, message), at: now)
         case .persisted(let persistence): stepRaft(.persisted(upTo: persistence), at: now)
         case .persistFailed: stepRaft(.persistFailed, at: now)
@@ -242,6 +265,9 @@ package struct DaemonCore: Sendable {
         consider(announcer.deadline)
         consider(upkeep.deadline)
         consider(services.deadline)
+        consider(feeds.deadline)
+        consider(worker?.deadline)
+        consider(recall.deadline)
         if leadership.isControlling { consider(control.deadline) }
         if leadership.isLoading || policyState.load != nil || !rowReview.isDone { consider(.zero) }
         return earliest
@@ -262,7 +288,12 @@ package struct DaemonCore: Sendable {
         gossip.step(input, at: now, into: &gossipEffects)
     }
 
+    /// A worker is outside Raft. It gets its read indexes from a server.
     mutating func stepRaft(_ input: RaftInput, at now: Instant) {
+        guard !configuration.isWorker else {
+            if case .readIndex(let number) = input { barriers.append(number) }
+            return
+        }
         raft.step(input, at: now, into: &raftEffects)
     }
 
@@ -278,6 +309,9 @@ package struct DaemonCore: Sendable {
     private mutating func settleLog(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         passSeatsOn(at: now, into: &out)
         propose(at: now)
+        while let number = barriers.popLast() {
+            askServer(.barrier, for: .pending, number: number, at: now, into: &out)
+        }
         guard !raftEffects.isEmpty else { return }
         var effects = raftEffects.take()
         for effect in effects { perform(effect, at: now, into: &out) }
@@ -296,6 +330,7 @@ package struct DaemonCore: Sendable {
             guard
                 !gossipEffects.isEmpty || !raftEffects.isEmpty || !controlEffects.isEmpty
                     || !kubeletEffects.isEmpty || !news.isEmpty || areReadsDue
+                    || !barriers.isEmpty || !proposals.isEmpty
             else { break }
             turns += 1
             precondition(turns < configuration.limits.turnsMax, "the cores feed each other forever")
@@ -317,6 +352,7 @@ package struct DaemonCore: Sendable {
                 kubeletEffects.recycle(&effects)
             }
         }
+        if feeds.isStale { withFeeds(at: now, into: &out) { $0.flush($1, into: &$2) } }
         if services.publish(into: &out) { reloadBalancedAddresses() }
         publishPolicies(into: &out)
         renewView()
@@ -363,6 +399,11 @@ package struct DaemonCore: Sendable {
         wakeMembership(at: now)
         wakeUpkeep(at: now, into: &out)
         wakeServices(at: now)
+        if let deadline = feeds.deadline, deadline <= now {
+            withFeeds(at: now, into: &out) { $0.wake($1.snapshot, at: now, into: &$2) }
+        }
+        wakeWorker(at: now, into: &out)
+        wakeRecall(at: now, into: &out)
     }
 
     private mutating func onWallTime(_ time: WallTime, at now: Instant) {
@@ -373,8 +414,12 @@ package struct DaemonCore: Sendable {
 
     /// The kubelet hears nothing of its Pods before this machine has seen a current state: what
     /// it held at its last end may be long outdated.
-    private mutating func onStart(_ seeds: [GossipSeed], at now: Instant) {
+    private mutating func onStart(
+        _ seeds: [GossipSeed], at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
         stepGossip(.keep(raft.membership.members), at: now)
+        followRoles(at: now, into: &out)
+        if let delay = configuration.limits.recallDelay { recall.schedule(at: now + delay) }
         stepGossip(.join(seeds: seeds), at: now)
         services.beginWaiting(until: now + configuration.limits.servicesSilenceMax)
         synchronize(at: now)

@@ -34,6 +34,15 @@ package enum DaemonEffect: Sendable {
     /// and say `.certificateInstalled`.
     case renewCertificates(IdentityBook.RenewalReason)
 
+    // Workers.
+    case sendFeed(to: MachineName, address: PeerAddress, PeerFrame)
+    /// Answer with `.signedForWorker`.
+    indirect case signForWorker(WorkerCall, WorkerSigning)
+    /// The answer to `.certify`.
+    indirect case certified(WorkerResult)
+    /// Replace the saved view, encrypted and durably, or else remove it; answer `.viewSaved`.
+    indirect case saveView(SavedView)
+
     // The log.
     /// `compresses` is set for an append to a node that can decompress it.
     case sendRaft(to: MachineName, address: PeerAddress, RaftMessage, compresses: Bool)
@@ -95,6 +104,8 @@ package enum DaemonEffect: Sendable {
     case guardPods([GuardedPod])
     /// See ``KubeletEffect/guardMounts(_:)``.
     case guardMounts([GuardedMount])
+    /// Log that the node has reached no quorum, and starts Pods by what its disk says.
+    case recalled
     /// Log that the Pod was stopped because its lease ended.
     case podFenced(ObjectKey)
     /// The kubelet asks for a service account token of this Pod.
@@ -163,7 +174,7 @@ package enum StreamTarget: Sendable, Equatable {
     /// The container runs here.
     case local(StreamRequest, containerID: String, logPath: String, sandboxID: String)
     /// The container runs on that machine, whose API server takes the request over.
-    case remote(MachineName, host: String, port: UInt16)
+    case remote(MachineContact)
     /// A server that speaks HTTP.
     case address(ProxyRequest, host: String, port: Int, isTLS: Bool)
 }

@@ -19,6 +19,15 @@ package enum DaemonInput: Sendable {
     case datagram(from: MachineName, address: PeerAddress, payload: [UInt8])
     /// A message of the mesh's exchange from the machine that its certificate names.
     case state(from: MachineName, payload: [UInt8])
+    /// The same from a node whose certificate is a worker's; without an address over a link.
+    case workerGossip(from: MachineName, address: PeerAddress?, payload: [UInt8])
+    /// A frame of ``FeedCodec`` from the node and role that its certificate names.
+    case feed(from: MachineName, isWorker: Bool, frame: [UInt8])
+    /// The answer to `.signForWorker`, with what the worker's record is to say of certificates.
+    indirect case signedForWorker(WorkerCall, WorkerResult, MachineRecord.Certified?)
+    /// On a worker: the keys that `.renewCertificates` asked for; answered by `.certified`.
+    indirect case certify(WorkerRequest.PublicKeys)
+    case viewSaved(ViewSaving)
     /// The daemon begins: join the mesh through these machines and catch up with the log.
     case start(seeds: [GossipSeed])
     /// A message of the log from the machine that its certificate names.
@@ -75,7 +84,7 @@ package enum DaemonInput: Sendable {
     /// Whether what follows from it may wait for the other inputs that arrived with it.
     var mayGather: Bool {
         switch self {
-        case .raft, .persisted, .request, .evaluated, .barrier, .call: true
+        case .raft, .persisted, .request, .evaluated, .barrier, .call, .feed: true
         default: false
         }
     }

@@ -8,6 +8,55 @@ package import Store
 /// Whether a newcomer may join. Its token is a Secret as Kubernetes keeps bootstrap tokens:
 /// `bootstrap-token-ID` in `kube-system`, of type `bootstrap.kubernetes.io/token`.
 extension DaemonCore {
+    /// The type of a token for workers. No version takes it for a server's, or for a credential.
+    package static let workerTokenType: String = "podmesh.io/worker-token"
+
+    /// The labels and taints with which the token admits workers; nil if it admits servers.
+    package static func workerProfile(ofToken secret: JSON) -> WorkerProfile? {
+        guard secret["type"]?.string == workerTokenType else { return nil }
+        let profile: JSON? = text(secret, "node").flatMap { try? JSON(parsing: Array($0.utf8)) }
+        return WorkerProfile(profile ?? [:])
+    }
+
+    /// Why the cluster can have no workers yet: an older server would take one for its like.
+    package var workerObstacle: StatusError? {
+        let old: MachineRecord? = identities.servers.first { server in
+            let node: JSON? = object(ObjectKey(.nodes, name: server.name.text))
+            return server.hasEntered && node.map(Node.init)?.runs(atLeast: [0, 16]) != true
+        }
+        return old.map {
+            StatusError(
+                .forbidden,
+                "workers need version 0.16 on every server, and \"\($0.name)\" is not known to run "
+                    + "it; upgrade or remove that node")
+        }
+    }
+
+    /// A worker's address and key are its alone, or it could take another node's traffic.
+    func checkWorker(_ name: MachineName, _ profile: WorkerProfile) throws(StatusError) {
+        if let workerObstacle { throw workerObstacle }
+        guard !raft.membership.contains(name) else {
+            throw StatusError(
+                .serviceUnavailable, "\"\(name)\" is still leaving the Raft group; try again",
+                retryAfterSeconds: 1)
+        }
+        var taken: [(node: String, address: String?, key: String?)] = identities.workers.map {
+            ($0.text, identities.worker($0)?.address, identities.worker($0)?.wireGuardKey)
+        }
+        taken += objects(in: KeyRange(.nodes)).map {
+            ($0.name, Node($1).internalAddress, Node($1).wireGuard?.publicKey)
+        }
+        let other: String? = taken.first {
+            $0.node != name.text
+                && ($0.address == profile.address || $0.key == profile.wireGuardKey)
+        }?.node
+        guard let other else { return }
+        throw StatusError(
+            .conflict,
+            "node \"\(other)\" has the address \(profile.address), or this WireGuard key; if it is "
+                + "gone, run \"podmesh members remove \(other)\" on a server")
+    }
+
     /// Nil when the newcomer may have its certificates; otherwise what to tell it.
     package func refusal(
         ofNewcomer name: MachineName, tokenID: String, isUpgraded: Bool = true,
@@ -43,7 +92,7 @@ extension DaemonCore {
     ) throws(StatusError) -> JSON {
         let remedy = "create a new one with \"podmesh token create\""
         guard let secret = snapshot[key(ofToken: id)].flatMap(object),
-            secret["type"]?.string == "bootstrap.kubernetes.io/token",
+            ["bootstrap.kubernetes.io/token", workerTokenType].contains(secret["type"]?.string),
             secret["metadata"]?["deletionTimestamp"]?.string == nil, text(secret, "token-id") == id,
             let expected = text(secret, "token-secret"), !expected.isEmpty, isTokenSecret(expected)
         else { throw StatusError(.unauthorized, "the join token is unknown; \(remedy)") }

@@ -15,6 +15,7 @@ struct MeshTags {
     var announcedSubnets: [IPv4Network] = []
     var addressClaim: AddressClaim?
     var neverVotes: Bool = false
+    private var isWorker: Bool
 
     private static let apiKey = "api"
     private static let raftKey = "raft"
@@ -30,6 +31,7 @@ struct MeshTags {
         raft = configuration.raftPort
         fencingTime = configuration.control.fencing.lease + configuration.control.fencing.killMargin
         neverVotes = configuration.neverVotes
+        isWorker = configuration.isWorker
     }
 
     /// Nil when a peer tells no usable ports.
@@ -39,8 +41,12 @@ struct MeshTags {
         else { return nil }
         self.api = api
         self.raft = raft
-        fencingTime = tags[Self.fencingKey].flatMap { Int64($0) }.map(Span.milliseconds)
-        addressTerm = tags[Self.addressKey].flatMap { UInt64($0) }
+        isWorker = tags[GossipMember.workerTag] != nil
+        // A worker must not put off the failover of its Pods for good.
+        let lease: Int64? = tags[Self.fencingKey].flatMap { Int64($0) }
+        let capped: Int64 = min(max(0, lease ?? 0), DaemonLimits.workerLeaseMax.milliseconds)
+        fencingTime = (isWorker ? capped : lease).map(Span.milliseconds)
+        addressTerm = isWorker ? nil : tags[Self.addressKey].flatMap { UInt64($0) }
         neverVotes = tags[Self.neverVoteKey] != nil
         addressClaim = tags[Self.claimKey].flatMap(AddressClaim.init(tag:))
         announcedSubnets = (tags[Self.subnetsKey] ?? "").splitBytes(separator: ",")
@@ -53,6 +59,7 @@ struct MeshTags {
         tags[Self.compressionKey] = "1"
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
+        if isWorker { tags[GossipMember.workerTag] = "1" }
         if neverVotes { tags[Self.neverVoteKey] = "1" }
         if !announcedSubnets.isEmpty, let addressClaim {
             tags[Self.claimKey] = addressClaim.tag

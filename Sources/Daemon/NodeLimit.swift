@@ -73,5 +73,5 @@ struct NodeLimit {
 
 extension GossipMember {
     /// Whether the node runs a version after 0.13.
-    var isUpgraded: Bool { MeshTags(tags)?.fencingTime != nil }
+    var isUpgraded: Bool { isWorker || MeshTags(tags)?.fencingTime != nil }
 }

@@ -12,6 +12,13 @@ package struct PeerFrame: Hashable, Sendable {
         case entries
         /// A message of the mesh's exchange.
         case state
+        /// Between a worker and a server: its view, and its requests.
+        case feed
+        /// The same for its lease.
+        case lease
+
+        /// Whether the other end may be a worker. Raft's messages never go to one.
+        package var admitsWorkers: Bool { self != .log && self != .entries }
 
         package init(_ message: RaftMessage) {
             switch message {
@@ -30,6 +37,8 @@ package struct PeerFrame: Hashable, Sendable {
     /// The first byte of a frame with state; Raft's messages begin with lower ones, calls to the
     /// Store with ``StoreCallCodec/callKind``.
     package static let stateKind: UInt8 = 65
+    /// The first byte of a frame of ``FeedCodec``.
+    package static let feedKind: UInt8 = 70
 
     package var kind: Kind
     package var bytes: [UInt8]

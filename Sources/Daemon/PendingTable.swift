@@ -17,6 +17,9 @@ struct PendingTable: Sendable {
         case call(Ticket, Key?)
         indirect case control(Ticket, ObjectWrite)
         indirect case kubelet(Ticket, ObjectWrite)
+        indirect case workerWrite(WorkerCall, ObjectWrite)
+        /// A worker's hello or barrier.
+        indirect case workerRead(WorkerCall)
         /// The shell under its ticket, or the machine itself.
         indirect case identity(Ticket?, IdentityRequest)
         /// The machine itself, which waits to have a current state.
@@ -39,6 +42,8 @@ struct PendingTable: Sendable {
         case pausing
         /// Webhooks are asked what they think of the write.
         case awaitingWebhooks
+        /// A server evaluates it for this worker, or nobody can.
+        case awaitingServer
     }
 
     /// A command on its way through the log.
@@ -217,7 +222,7 @@ struct PendingTable: Sendable {
         switch phase {
         case .awaitingIndex, .awaitingRevision: waitingReads.append(number)
         case .committing(let proposal): bySequence[proposal.sequence] = number
-        case .awaitingReadIndex, .pausing, .awaitingWebhooks: break
+        case .awaitingReadIndex, .pausing, .awaitingWebhooks, .awaitingServer: break
         }
     }
 
@@ -225,7 +230,7 @@ struct PendingTable: Sendable {
         switch phase {
         case .awaitingIndex, .awaitingRevision: waitingReads.removeAll { $0 == number }
         case .committing(let proposal): bySequence[proposal.sequence] = nil
-        case .awaitingReadIndex, .pausing, .awaitingWebhooks: break
+        case .awaitingReadIndex, .pausing, .awaitingWebhooks, .awaitingServer: break
         }
     }
 }

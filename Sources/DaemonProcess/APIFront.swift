@@ -226,6 +226,10 @@ final class APIFront: HTTPRequestReceiver {
 
     /// A machine may speak for a user whose request it passes on; it has authenticated him.
     private func credential(of request: HTTPRequest) -> Credential {
+        // A worker has no roles to authorize others by.
+        if shell.isWorker, request.connection != .administrator, !request.isFromMachine {
+            return .none
+        }
         switch request.connection {
         case .administrator:
             return .user(UserInfo.system("admin"))

@@ -10,6 +10,7 @@ import Logging
 import NodeConfiguration
 import Objects
 import PKI
+import Store
 
 /// Admission of newcomers, removal of machines, and the keyring.
 extension ClusterRoutes {
@@ -37,6 +38,10 @@ extension ClusterRoutes {
 
     private static let malformedJoin = StatusError(.badRequest, "malformed join request")
 
+    private static let unfitWorker: StatusError = StatusError(
+        .badRequest,
+        "a worker needs version 0.16, and its gossip and Raft ports must be free while it joins")
+
     func confirmReach(of body: [UInt8]) async throws {
         guard let request = JoinRequest(reading: body), let callback = request.callback else {
             return
@@ -61,29 +66,34 @@ extension ClusterRoutes {
         guard let name = MachineName(request.name), IPv4Address(request.address) != nil else {
             throw Self.malformedJoin
         }
+        let isSecret: (String) -> Bool = { Self.isEqualInConstantTime($0, request.tokenSecret) }
         let refusal = shell.core.refusal(
-            ofNewcomer: name, tokenID: request.tokenID, isUpgraded: request.version != nil
-        ) {
-            Self.isEqualInConstantTime($0, request.tokenSecret)
-        }
+            ofNewcomer: name, tokenID: request.tokenID, isUpgraded: request.version != nil,
+            isTokenSecret: isSecret)
         if let refusal { throw refusal }
-        guard let issuing = shell.issuing, let boxes = boxes(for: request.vaultKey, of: shell)
-        else { throw Self.noAuthority }
+        let secret: JSON = try DaemonCore.joinToken(
+            request.tokenID, in: shell.core.store.snapshot, at: .now, isSecret)
+        let token: Precondition = shell.core.unchanged(tokenID: request.tokenID)
+        let (tls, mesh): (String, [UInt8]) = (request.publicKeyPEM, request.meshPublicKey)
         let certificate: MachineCertificate
-        let now = WallTime.now
-        do {
-            certificate = try MachineCertificate(
-                of: MachineCertificate.Subject(
-                    name: name, address: request.address, publicKeyPEM: request.publicKeyPEM,
-                    meshPublicKey: request.meshPublicKey),
-                serial: shell.core.identities.nextSerial(of: name, at: now), by: issuing.secrets,
-                id: issuing.entry.id, configuration: configuration, at: now)
-        } catch {
-            throw StatusError(.badRequest, "failed to issue the node's certificates: \(error)")
+        let change: IdentityRequest
+        if var profile = DaemonCore.workerProfile(ofToken: secret) {
+            guard let key = request.wireGuardKey, request.callback != nil else {
+                throw Self.unfitWorker
+            }
+            (profile.address, profile.wireGuardKey) = (request.address, key)
+            certificate = try shell.certify(
+                .init(worker: name, publicKeyPEM: tls, meshPublicKey: mesh))
+            change = .admitWorker(name, certificate.certified, profile, token: token)
+        } else {
+            guard let boxes = boxes(for: request.vaultKey, of: shell) else {
+                throw Self.noAuthority
+            }
+            certificate = try shell.certify(
+                .init(name: name, address: request.address, publicKeyPEM: tls, meshPublicKey: mesh))
+            change = .admit(
+                name, certificate.certified, vaultKey: request.vaultKey, boxes: boxes, token: token)
         }
-        let change = IdentityRequest.admit(
-            name, certificate.certified, vaultKey: request.vaultKey, boxes: boxes,
-            token: shell.core.unchanged(tokenID: request.tokenID))
         submit(change, to: shell, reply) { shell in
             shell.sealer.learn(certificate.mesh, at: .now)
             shell.logger.info("admitted \(name)", metadata: ["address": "\(request.address)"])
@@ -162,9 +172,7 @@ extension ClusterRoutes {
         }
         guard let issuing = shell.issuing else { throw Self.noAuthority }
         var recipients: [MachineName: [UInt8]] = [:]
-        for name in book.names where !book.isRemoved(name) {
-            recipients[name] = book.records[name]?.vaultKey
-        }
+        for server in book.servers { recipients[server.name] = server.vaultKey }
         let fresh = try AuthoritySecrets.create(
             for: recipients, previous: issuing.secrets, at: .now)
         submit(.rotate(fresh.entry, keepOld: .seconds(seconds)), to: shell, reply) { shell in

@@ -33,6 +33,7 @@ import Store
 ///     GET    members         the mesh as this machine sees it
 ///     DELETE members/NAME    bar a machine and forget it; ?alive=true even if it is alive
 ///     POST   leave           the same for this machine, whose daemon then exits
+///     GET    workers         fails if the cluster can have none yet
 ///     GET    keyring         the authorities and every machine's certificates
 ///     POST   keyring/rotate  change to a new authority; ?keepOldSeconds=N
 ///     POST   keyring/hurry   end that change at once
@@ -50,10 +51,15 @@ package struct ClusterRoutes: Sendable {
     package static let keyringPath = prefix + "keyring"
     package static let rotatePath = prefix + "keyring/rotate"
     package static let hurryPath = prefix + "keyring/hurry"
+    package static let workersPath: String = prefix + "workers"
     static let usagePath = prefix + "usage"
     static let certificatePath: String = prefix + "certificate"
     package static let problemsPath: String = prefix + "problems"
     package static let failoverPath: String = prefix + "failover"
+
+    private static let workerPaths: Set<String> = [
+        certificatePath, usagePath, membersPath, leavePath, statusPath, problemsPath,
+    ]
 
     let configuration: MachineConfiguration
     let clusterID: String
@@ -79,6 +85,10 @@ package struct ClusterRoutes: Sendable {
     /// - Returns: the token of a valid join request, which needs a seat before ``join(_:with:)``.
     func respond(to request: HTTPRequest, _ exchange: HTTPExchange) -> Credential? {
         let (path, query) = APIFront.split(request.head.uri)
+        if shell.isWorker, !Self.workerPaths.contains(path) {
+            exchange.refuse(.needsServer)
+            return nil
+        }
         switch (request.head.method, path) {
         case (.GET, ClusterJoin.authorityPath):
             exchange.respond(
@@ -158,6 +168,11 @@ package struct ClusterRoutes: Sendable {
             onLoop(exchange) { try remove(name, query, with: $0, $1) }
         case (.POST, Self.leavePath):
             onLoop(exchange) { submit(.leave, to: $0, $1) { _ in Array("{}".utf8) } }
+        case (.GET, Self.workersPath):
+            onLoop(exchange) { shell in
+                if let obstacle = shell.core.workerObstacle { throw obstacle }
+                return Array("{}".utf8)
+            }
         case (.GET, Self.keyringPath): onLoop(exchange) { try keyring(of: $0) }
         case (.POST, Self.rotatePath): onLoop(exchange) { try rotate(query, with: $0, $1) }
         case (.POST, Self.hurryPath):
@@ -239,7 +254,8 @@ package struct ClusterRoutes: Sendable {
         return [
             "name": .string(configuration.name.text), "cluster": .string(clusterID),
             "raft": [
-                "role": .string(raft.role.rawValue),
+                "role": .string(shell.isWorker ? "worker" : raft.role.rawValue),
+                "server": shell.core.feedServer.map { .string($0.text) } ?? .null,
                 "leader": raft.leader.map { .string($0.text) } ?? .null,
                 "term": .integer(Int64(clamping: raft.term)),
                 "commitIndex": .integer(Int64(clamping: raft.commitIndex)),

@@ -92,7 +92,7 @@ struct CredentialWatch: Sendable {
 }
 
 extension DaemonShell {
-    fileprivate var isLeaderless: Bool { core.raft.leader == nil }
+    fileprivate var isLeaderless: Bool { (core.feedServer ?? core.raft.leader) == nil }
 
     /// Nil while the Store may be outdated, or the clock is before the CA's creation.
     fileprivate var kubeconfigIssuer: CredentialWatch.Issuer? {
@@ -101,7 +101,7 @@ extension DaemonShell {
         }
         return CredentialWatch.Issuer(
             id: issuing.entry.id, secrets: issuing.secrets, trustedPEM: identity.trustedPEM,
-            otherNodes: core.gossip.sortedMembers.filter { $0.name != configuration.name }
-                .map(\.address.ip))
+            otherNodes: core.gossip.sortedMembers
+                .filter { $0.name != configuration.name && !$0.isWorker }.map(\.address.ip))
     }
 }

@@ -63,7 +63,11 @@ extension DaemonConfiguration {
         proxy.nodeAddress = machine.address
         bridge = machine.network.bridge
         neverVotes = machine.raft.neverVote
-        hasMoved = !identity.isCertified(for: machine)
+        if !machine.kubelet.startWithoutQuorum { limits.recallDelay = nil }
+        isWorker = certificate.isWorker
+        hasMoved = !isWorker && !identity.isCertified(for: machine)
+        // Its token has fixed them.
+        if isWorker { (self.kubelet.nodeLabels, self.kubelet.nodeTaints) = ([:], []) }
     }
 
     private static func kubelet(_ machine: MachineConfiguration) -> KubeletConfiguration {

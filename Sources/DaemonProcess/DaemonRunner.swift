@@ -86,21 +86,17 @@ package struct DaemonRunner: Sendable {
             datagrams: datagrams, links: links, front: front, streams: streams,
             auditor: auditor)
         let server = try await listen(front, trust, apiLoops)
-        await listenAsKubelet(front, trust, apiLoops, logger)
+        if !shell.isWorker { await listenAsKubelet(front, trust, apiLoops, logger) }
         try await startDNS(shell, on: apiLoops.next())
         network.prepare(onRulesLost: shell.dns.restoreRules)
         network.holdVirtualAddress(false)
         let networkWatch: NetworkWatch = NetworkWatch(configuration, shell)
         await networkWatch.report()
         await enter(shell, identity)
-        AddOnWatch.start(shell)
-        // Like it, these end with the process: they may be waiting for a disk or a peer.
-        Task { await shell.snapshots.run() }
-        Task { await shell.backups.run() }
+        // These end with the process: they may be waiting for a disk or a peer.
         Task { await CredentialWatch(shell: shell).run() }
         Task { await PathWatch(shell: shell).run() }
-        if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
-        Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
+        if !shell.isWorker { startServerParts(shell) }
         Systemd.notifyReady()
         logger.info(
             """
@@ -124,6 +120,34 @@ package struct DaemonRunner: Sendable {
     }
 
     // MARK: Parts
+
+    private func startServerParts(_ shell: DaemonShell) {
+        AddOnWatch.start(shell)
+        Task { await shell.snapshots.run() }
+        Task { await shell.backups.run() }
+        if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
+        Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
+    }
+
+    /// A worker does without one that it cannot read, since a server sends it all again.
+    private func savedView(_ key: GossipIdentity, _ logger: Logger) throws -> SavedView {
+        let fencing: Int =
+            configuration.fencing.leaseMilliseconds + configuration.fencing.marginMilliseconds
+        guard fencing <= DaemonLimits.workerLeaseMax.milliseconds else {
+            throw ShellError(
+                .badRequest, "run as a worker",
+                underlying: "fencing.leaseMilliseconds and fencing.marginMilliseconds exceed "
+                    + "\(DaemonLimits.workerLeaseMax.milliseconds) together; lower them")
+        }
+        let file: ViewFile = ViewFile(
+            dataDirectory: configuration.dataDirectory, of: configuration.name, key: key)
+        do {
+            return try file.read().map(SavedView.init(decoding:)) ?? SavedView()
+        } catch {
+            logger.warning("ignoring the saved view", metadata: ["error": "\(error)"])
+            return SavedView()
+        }
+    }
 
     /// Nobody but the shell keeps the core and what was read of the disk: what the Store held at
     /// the start would stay in memory for as long as the daemon runs.
@@ -150,6 +174,7 @@ package struct DaemonRunner: Sendable {
         let core = DaemonCore(
             configuration: settings,
             restored: log.restored, store: log.store,
+            saved: settings.isWorker ? try savedView(vaultKey, logger) : SavedView(),
             random: Random(seed: .random(in: 0 ... .max)), now: .now, wallTime: .now)
         let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         loop.execute { ProcessPriority.raiseLoop(niceness: configuration.niceness) }
@@ -310,14 +335,14 @@ package struct DaemonRunner: Sendable {
         for await number in signals {
             guard number != 0 else { break }
             shell.logger.info("stopping", metadata: ["signal": "\(number)"])
-            await shell.backups.shutDown()
+            if !shell.isWorker { await shell.backups.shutDown() }
             guard await MachinePower.isGoingOff(number) else { break }
             shell.logger.info("node is shutting down: terminating its Pods")
             await shell.endPods(
                 within: grace,
                 criticalGrace: .seconds(
                     Int64(configuration.kubelet.shutdownGracePeriodCriticalPodsSeconds)))
-            await shell.replicatedStorage.shutDown()
+            if !shell.isWorker { await shell.replicatedStorage.shutDown() }
             break
         }
         server.sayGoodbye()

@@ -31,9 +31,7 @@ extension DaemonShell {
         case .sendState(let name, let address, let payload):
             links?.send(state: payload, to: name, at: address)
         case .memberForgotten(let name): onMemberForgotten(name)
-        case .nameConflict(let record):
-            nameConflict = record
-            onExpelled?()
+        case .nameConflict(let record): onNameConflict(record)
         case .memberChanged(let member): onMemberChanged(member)
         case .left: onLeft?()
         case .podsEnded: onPodsEnded?()
@@ -42,16 +40,17 @@ extension DaemonShell {
         case .renewCertificates(let reason): renewCertificates(reason)
         case .sendRaft(let name, let address, let message, let compresses):
             links?.send(message, compresses: compresses, to: name, at: address)
+        case .sendFeed(let name, let address, let frame): links?.send(frame, to: name, at: address)
+        case .signForWorker(let call, let signing): sign(signing, for: call)
+        case .certified(let result): onCertified(result)
+        case .saveView(let view): save(view)
+        case .recalled: logger.warning("no quorum is reachable; starting this node's last Pods")
         case .persist(let persist):
             metrics.willPersist(persist, at: .now)
             log.persist(persist)
         case .saveSnapshot(let metadata, let store): save(store, as: metadata)
         case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
-            log.write(bytes, at: offset) { [self] result in
-                didWork("receive a snapshot", result, else: .snapshotRefused(metadata)) {
-                    .snapshotWritten(ticket)
-                }
-            }
+            writeSnapshot(ticket, metadata, bytes, at: offset)
         case .installSnapshot(let metadata): install(metadata)
         case .readSnapshot(let ticket, let metadata, let offset, let countMax):
             readSnapshot(ticket, metadata, offset: offset, countMax: countMax)
@@ -92,6 +91,21 @@ extension DaemonShell {
         case .announceAddresses(let addresses): arp.announce(addresses)
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
         case .mark(let text): logger.debug("\(text)")
+        }
+    }
+
+    private func onNameConflict(_ record: GossipMember) {
+        nameConflict = record
+        onExpelled?()
+    }
+
+    private func writeSnapshot(
+        _ ticket: Ticket, _ metadata: RaftSnapshotMetadata, _ bytes: [UInt8], at offset: UInt64
+    ) {
+        log.write(bytes, at: offset) { [self] result in
+            didWork("receive a snapshot", result, else: .snapshotRefused(metadata)) {
+                .snapshotWritten(ticket)
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import HTTP
 import HostSystem
 import Logging
 import NIOCore
+import NodeConfiguration
 import Objects
 import PKI
 import PeerTransport
@@ -110,57 +111,81 @@ extension DaemonShell {
 
     // MARK: Renewal
 
-    /// New keys, certified under a new serial. They are on the disk before anybody sees them: a
-    /// machine that lost them would be known by keys that it does not have.
-    func renewCertificates(_ reason: IdentityBook.RenewalReason) {
-        let name = core.configuration.name
-        guard let issuing else {
-            logger.warning("cannot renew certificates: this node does not have the CA keys")
-            return
-        }
-        let key = MachineKey()
-        let mesh = GossipIdentity.generate()
-        let certificate: MachineCertificate
+    /// Those that are to replace the node's.
+    struct NewKeys {
+        let tls: MachineKey = MachineKey()
+        let mesh: GossipIdentity = GossipIdentity.generate()
+        let reason: IdentityBook.RenewalReason
+    }
+
+    func certify(_ subject: MachineCertificate.Subject) throws(StatusError) -> MachineCertificate {
+        guard let issuing else { throw ClusterRoutes.noAuthority }
+        let now: WallTime = .now
         do {
-            certificate = try MachineCertificate(
-                of: MachineCertificate.Subject(
-                    name: name, address: core.configuration.address,
-                    publicKeyPEM: key.publicKeyPEM, meshPublicKey: mesh.publicKey),
-                serial: core.identities.nextSerial(of: name, at: .now), by: issuing.secrets,
-                id: issuing.entry.id, configuration: configuration, at: .now)
+            return try MachineCertificate(
+                of: subject, serial: core.identities.nextSerial(of: subject.name, at: now),
+                by: issuing.secrets, id: issuing.entry.id, configuration: configuration, at: now)
         } catch {
-            logger.error("cannot renew certificates", metadata: ["error": "\(error)"])
-            return
-        }
-        var certified: MachineRecord.Certified = certificate.certified
-        certified.previousSerial = sealer.certificate.serial
-        request(.renew(certified)) { shell, error in
-            if let error {
-                shell.logger.warning("certificates were not renewed: \(error.message)")
-                return
-            }
-            var renewed = shell.identity
-            renewed.renew(key, mesh, certificate)
-            shell.save(renewed) { shell, isSaved in
-                if isSaved { shell.install(key, mesh, certificate, reason) }
-            }
+            throw StatusError(.badRequest, "failed to issue the node's certificates: \(error)")
         }
     }
 
-    private func install(
-        _ key: MachineKey, _ mesh: GossipIdentity, _ certificate: MachineCertificate,
-        _ reason: IdentityBook.RenewalReason
-    ) {
-        // What else the identity says may have changed while the file was written.
-        identity.renew(key, mesh, certificate)
-        useIdentity()
-        sealer.rotate(to: mesh, certificate: certificate.mesh)
-        logger.info(
-            "renewed the certificates", metadata: [
-                "reason": "\(reason.rawValue)", "serial": "\(certificate.mesh.serial)",
-            ])
-        receive(.certificateInstalled(certificate.mesh))
-        perform(keyRotation.rotate())
+    /// New keys, certified under a new serial.
+    func renewCertificates(_ reason: IdentityBook.RenewalReason) {
+        let keys: NewKeys = NewKeys(reason: reason)
+        let serial: UInt64 = sealer.certificate.serial
+        guard !isWorker else {
+            uncertified = keys
+            let wanted: WorkerRequest.PublicKeys = WorkerRequest.PublicKeys(
+                tlsPEM: keys.tls.publicKeyPEM, gossip: keys.mesh.publicKey, serial: serial)
+            return receive(.certify(wanted))
+        }
+        do throws(StatusError) {
+            let certificate: MachineCertificate = try certify(
+                MachineCertificate.Subject(
+                    name: configuration.name, address: core.configuration.address,
+                    publicKeyPEM: keys.tls.publicKeyPEM, meshPublicKey: keys.mesh.publicKey))
+            var certified: MachineRecord.Certified = certificate.certified
+            certified.previousSerial = serial
+            request(.renew(certified)) { shell, error in
+                if let error { return shell.warnOfRenewal(error) }
+                shell.install(keys, certificate.certificatePEM, certificate.mesh)
+            }
+        } catch {
+            warnOfRenewal(error)
+        }
+    }
+
+    func onCertified(_ result: WorkerResult) {
+        if case .failure(let error) = result { warnOfRenewal(error) }
+        guard case .success(.certificates(let tls, let gossip)) = result, let keys = uncertified,
+            keys.mesh.publicKey == gossip.publicKey
+        else { return }
+        uncertified = nil
+        install(keys, tls, gossip)
+    }
+
+    private func warnOfRenewal(_ error: StatusError) {
+        logger.warning("certificates were not renewed: \(error.message)")
+    }
+
+    /// The keys are on the disk before anybody sees them: a machine that lost them would be known
+    /// by keys that it does not have.
+    private func install(_ keys: NewKeys, _ tls: String, _ gossip: GossipCertificate) {
+        var renewed = identity
+        renewed.renew(keys, tls, gossip)
+        save(renewed) { shell, isSaved in
+            guard isSaved else { return }
+            // What else the identity says may have changed while the file was written.
+            shell.identity.renew(keys, tls, gossip)
+            shell.useIdentity()
+            shell.sealer.rotate(to: keys.mesh, certificate: gossip)
+            shell.logger.info(
+                "renewed the certificates",
+                metadata: ["reason": "\(keys.reason.rawValue)", "serial": "\(gossip.serial)"])
+            shell.receive(.certificateInstalled(gossip))
+            shell.perform(shell.keyRotation.rotate())
+        }
     }
 
     // MARK: Storage keys
@@ -228,13 +253,13 @@ extension DaemonShell {
 extension IdentityDirectory.Contents {
     /// Gives the machine other keys and their certificates.
     fileprivate mutating func renew(
-        _ key: MachineKey, _ mesh: GossipIdentity, _ certificate: MachineCertificate
+        _ keys: DaemonShell.NewKeys, _ tls: String, _ gossip: GossipCertificate
     ) {
-        certificatePEM = certificate.certificatePEM
-        privateKeyPEM = key.privateKeyPEM
+        certificatePEM = tls
+        privateKeyPEM = keys.tls.privateKeyPEM
         formerMeshKey = IdentityDirectory.MeshKey(
             secretKey: meshKey, certificate: meshCertificate)
-        meshKey = mesh.secretKey
-        meshCertificate = certificate.mesh.encoded
+        meshKey = keys.mesh.secretKey
+        meshCertificate = gossip.encoded
     }
 }

@@ -16,7 +16,13 @@ import Raft
 extension DaemonShell {
     /// By the name of the check in `podmesh doctor`.
     var problems: [String: [HostProblem]] {
-        [
+        guard !isWorker else {
+            return [
+                "fencing": fencingProblems, "certificates": certificateProblems,
+                "worker": workerProblems, "network": pathProblems, "nftables": network.problems,
+            ]
+        }
+        return [
             "disk": diskProblems + slowDisk, "fencing": fencingProblems,
             "certificates": certificateProblems,
             "quorum": quorumProblems + voterProblems,

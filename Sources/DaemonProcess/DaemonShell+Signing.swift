@@ -6,6 +6,7 @@ import HostSystem
 import JSON
 import Kubelet
 import Logging
+import NodeConfiguration
 import Objects
 import PKI
 
@@ -26,20 +27,28 @@ extension DaemonShell {
     }
 
     func issuePodToken(_ ticket: Ticket, _ issue: TokenIssue) {
-        let result = sign(issue).map { text in
-            ServiceAccountToken(text: text, expiresAt: issue.expiry)
+        deliver(.kubelet(.token(ticket, podToken(issue))))
+    }
+
+    func podToken(_ issue: TokenIssue) -> Result<ServiceAccountToken, StatusError> {
+        sign(issue).map { ServiceAccountToken(text: $0, expiresAt: issue.expiry) }
+    }
+
+    /// Without a quorum, the keyring may be only in the WAL.
+    private var tokenSecrets: AuthoritySecrets? {
+        guard core.isRecalling, let stored = core.storedKeyring?.issuing else {
+            return issuing?.secrets
         }
-        deliver(.kubelet(.token(ticket, result)))
+        return AuthoritySecrets(opening: stored, as: configuration.name, with: vaultKey)
     }
 
     private func sign(_ issue: TokenIssue) -> Result<String, StatusError> {
-        guard let issuing else {
+        guard let secrets = tokenSecrets else {
             return .failure(
                 StatusError(.serviceUnavailable, "the signing key is not in the store yet"))
         }
         do throws(ShellError) {
-            let tokens = try ServiceAccountTokens(
-                privateKeyPEM: issuing.secrets.serviceAccountKeyPEM)
+            let tokens = try ServiceAccountTokens(privateKeyPEM: secrets.serviceAccountKeyPEM)
             return .success(try tokens.sign(claims: issue.claims.bytes))
         } catch {
             return .failure(StatusError(.internalError, "\(error)"))

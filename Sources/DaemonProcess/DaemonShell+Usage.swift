@@ -34,7 +34,12 @@ extension DaemonShell {
         let asked = machines.map { machine in
             let promise = eventLoop.makePromise(of: UsageReport?.self)
             promise.completeWithTask { await Self.report(of: machine, trust) }
-            return promise.futureResult.map { (machine.name.text, $0) }
+            return promise.futureResult.map { [self] report in
+                let name: String = machine.name.text
+                return (
+                    name, assumeIsolated { shell in report.map { shell.core.vetted($0, of: name) } }
+                )
+            }
         }
         return EventLoopFuture.whenAllSucceed(asked, on: eventLoop).map { [own] answers in
             let others = answers.compactMap { name, report in report.map { (name, $0) } }
@@ -45,10 +50,11 @@ extension DaemonShell {
     private static func report(
         of machine: MachineContact, _ trust: MachineTrust
     ) async -> UsageReport? {
-        let client = HTTPClient(
+        var client = HTTPClient(
             target: .tls(
                 host: machine.host, port: Int(machine.port), context: trust.peerClient),
             timeout: usageTimeout)
+        client.verify = trust.verifier(of: machine.name, admitsWorker: machine.isWorker)
         let answer = try? await client.request(.GET, ClusterRoutes.usagePath)
         guard let answer, answer.code == 200, let json = try? JSON(parsing: answer.body) else {
             return nil

@@ -42,6 +42,11 @@ actor DaemonShell {
     nonisolated let walError: NIOLockedValueBox<ShellError?> = NIOLockedValueBox(nil)
     let runtime: RuntimeClient
     nonisolated let listLog: ProblemLog
+    nonisolated let viewFile: ViewFile
+    nonisolated let viewLog: ProblemLog
+    /// On a worker: the keys that it has asked a server to certify.
+    var uncertified: NewKeys?
+    nonisolated let isWorker: Bool
     let network: MachineNetwork
     var pathProblems: [HostProblem] = []
     let arp: ARPResponder
@@ -167,6 +172,11 @@ actor DaemonShell {
         self.eventLoop = eventLoop
         self.logger = logger
         listLog = ProblemLog(logger)
+        viewLog = ProblemLog(logger)
+        viewFile = ViewFile(
+            dataDirectory: configuration.dataDirectory, of: configuration.name,
+            key: identity.vaultKey)
+        isWorker = core.configuration.isWorker
     }
 
     /// Connects the parts that need the shell to exist before they do.
@@ -301,13 +311,20 @@ actor DaemonShell {
     /// A datagram as it came off the socket; one that does not open is counted and dropped.
     func receiveDatagram(_ bytes: [UInt8], from source: PeerAddress) {
         guard let opened = sealer.open(bytes, at: .now), !opened.payload.isEmpty else { return }
-        receive(.datagram(from: opened.sender, address: source, payload: opened.payload))
+        receive(
+            opened.isFromWorker
+                ? .workerGossip(from: opened.sender, address: source, payload: opened.payload)
+                : .datagram(from: opened.sender, address: source, payload: opened.payload))
     }
 
     func receive(_ message: PeerMessage, from sender: MachineName, on channel: any Channel) {
         switch message {
         case .raft(let message): receive(.raft(from: sender, message))
         case .state(let payload): receive(.state(from: sender, payload: payload))
+        case .feed(let frame): receive(.feed(from: sender, isWorker: false, frame: frame))
+        case .workerFeed(let frame): receive(.feed(from: sender, isWorker: true, frame: frame))
+        case .workerState(let payload):
+            receive(.workerGossip(from: sender, address: nil, payload: payload))
         case .storeCall(let frame):
             guard let (call, number) = try? StoreCallCodec.decodeCall(frame),
                 let ticket = calls?.begin(number, on: channel)

@@ -51,6 +51,9 @@ struct MembersReport {
     }
 
     private func role(of name: MachineName) -> String {
+        if core.identities.worker(name) != nil { return "worker" }
+        // A worker does not know who votes.
+        if core.configuration.isWorker { return core.identities.isRemoved(name) ? "" : "server" }
         let membership = core.raft.membership
         if name == core.raft.leader { return "leader" }
         if membership.voters.contains(name) { return "voter" }

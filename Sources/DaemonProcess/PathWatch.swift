@@ -44,11 +44,15 @@ struct PathWatch: Sendable {
         }
         let wanted: TunnelPeers = monitor.onResponses(passed, view, at: .now)
         guard wanted != view.tunnelPeers else { return }
-        let text: JSON = wanted.text.isEmpty ? .null : .string(wanted.text)
-        try await StorageAPI(shell.configuration).perform(
-            .patch(
-                ObjectKey(.nodes, name: shell.configuration.name.text),
-                ["metadata": ["annotations": [TunnelPeers.annotation: text]]]))
+        let text: String? = wanted.text.isEmpty ? nil : wanted.text
+        if shell.isWorker {
+            shell.deliver(.kubelet(.nodeAnnotation(TunnelPeers.annotation, text)))
+        } else {
+            let annotations: JSON = [TunnelPeers.annotation: text.map(JSON.string) ?? .null]
+            let node: ObjectKey = ObjectKey(.nodes, name: shell.configuration.name.text)
+            try await StorageAPI(shell.configuration).perform(
+                .patch(node, ["metadata": ["annotations": annotations]]))
+        }
         shell.logger.info("changed \(TunnelPeers.annotation) to \"\(wanted.text)\"")
     }
 }

@@ -44,7 +44,10 @@ extension IdentityDirectory.Contents {
     /// was true when this one joined.
     package func gossipSeeds(knowing peers: [IdentityDirectory.Seed]) -> [GossipSeed] {
         let known = Set(peers.map(\.name))
-        return (peers + seeds.filter { !known.contains($0.name) }).compactMap(GossipSeed.init)
+        let all = (peers + seeds.filter { !known.contains($0.name) }).compactMap(GossipSeed.init)
+        // Gossip takes only so many, and only servers tell who else there is.
+        return all.filter { $0.certificate?.isWorker != true }
+            + all.filter { $0.certificate?.isWorker == true }
     }
 }
 

@@ -2,6 +2,7 @@ import Base
 import JSON
 import NIOConcurrencyHelpers
 import NIOCore
+import Objects
 import OutboundHTTP
 
 /// Keeps an ``APIClient`` on a node that responds and knows a leader.
@@ -52,10 +53,10 @@ final class Failover: Sendable {
                 let address = (listed?["address"] ?? status["hostIP"])?.string,
                 IPv4Address(address) != nil
             else { continue }
-            let isGone: Bool = isNode && frame["type"] == "DELETED"
+            let servesNoAPI: Bool = isNode && (frame["type"] == "DELETED" || Node(object).isWorker)
             state.withLockedValue { state in
                 state.addresses[node] = nil
-                guard !isGone, state.addresses.count < Self.addressesMax else { return }
+                guard !servesNoAPI, state.addresses.count < Self.addressesMax else { return }
                 state.addresses[node] = address
             }
         }

@@ -9,6 +9,7 @@ package import HostSystem
 ///     lock         held by the running daemon
 ///     log/         see ``WriteAheadLog``
 ///     snapshot     see ``SnapshotFile``
+///     view         on a worker, what it starts its Pods from without a server
 ///     recovery/    the next state, while `podmesh recover` runs
 package final class DataDirectory {
     package static let recoveryName: String = "recovery"
@@ -81,7 +82,9 @@ package final class DataDirectory {
         let old = unusedAside(path)
         try Folder.make(old)
         // The identity first: without it no daemon starts on what is left after an interruption.
-        for name in ["identity", "cluster-id", "log", "snapshot", "peers.json", recoveryName]
+        for name in [
+            "identity", "cluster-id", "log", "snapshot", "view", "peers.json", recoveryName,
+        ]
         where access("\(path)/\(name)", F_OK) == 0 {
             guard rename("\(path)/\(name)", "\(old)/\(name)") == 0 else {
                 throw .system("move \(path)/\(name) to \(old)")

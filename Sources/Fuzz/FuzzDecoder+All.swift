@@ -5,6 +5,6 @@ extension FuzzDecoder {
         gossip, sealed, raft, record, transaction, snapshot, calls, dns, json, patch, protobuf,
         text, pattern, expressions, requests, objects, wal, snapshotFile, yaml, frames, dnsStream,
         webSocket, claims, files, strangers, arp, wireMessage, dnsPacketCache, netlink,
-        compressedLog, dnsInPlace,
+        compressedLog, dnsInPlace, workerMessage,
     ]
 }

@@ -15,13 +15,20 @@ package struct GossipCertificate: Hashable, Sendable {
     package let expiry: Int64
     /// Ed25519 signature over ``signedBytes``, 64 bytes.
     package let signature: [UInt8]
+    /// A worker's is signed under another prefix, so versions before 0.16 reject it.
+    package let isWorker: Bool
+
+    /// Marks a worker's certificate in the encoded expiry.
+    fileprivate static let workerBit: Int64 = 1 << 62
 
     package static let publicKeyBytes = 32
     package static let signatureBytes = 64
 
     package init(
-        name: MachineName, publicKey: [UInt8], serial: UInt64, expiry: Int64, signature: [UInt8]
+        name: MachineName, publicKey: [UInt8], serial: UInt64, expiry: Int64, signature: [UInt8],
+        isWorker: Bool = false
     ) {
+        self.isWorker = isWorker
         self.name = name
         self.publicKey = publicKey
         self.serial = serial
@@ -32,7 +39,7 @@ package struct GossipCertificate: Hashable, Sendable {
     /// What the authority signs: a prefix that no other use of its key has, then the fields.
     package var signedBytes: [UInt8] {
         var writer = ByteWriter(capacity: 128)
-        writer.writeString("podmesh gossip certificate 1")
+        writer.writeString("podmesh \(isWorker ? "worker" : "gossip") certificate 1")
         writer.writeString(name.text)
         writer.writeBytes(publicKey)
         writer.writeInteger(serial)
@@ -61,7 +68,8 @@ extension GossipCodec {
     /// Writes the certificate without the name, which the record around it has already.
     static func write(_ certificate: GossipCertificate, to writer: inout ByteWriter) {
         writer.writeInteger(certificate.serial)
-        writer.writeInteger(certificate.expiry)
+        writer.writeInteger(
+            certificate.expiry | (certificate.isWorker ? GossipCertificate.workerBit : 0))
         writer.writeRaw(certificate.publicKey)
         writer.writeRaw(certificate.signature)
     }
@@ -71,9 +79,10 @@ extension GossipCodec {
     ) throws(DecodeError) -> GossipCertificate {
         let serial: UInt64 = try reader.readInteger()
         let expiry: Int64 = try reader.readInteger()
+        let isWorker: Bool = expiry >= GossipCertificate.workerBit
         return GossipCertificate(
             name: name, publicKey: try reader.readRaw(GossipCertificate.publicKeyBytes),
-            serial: serial, expiry: expiry,
-            signature: try reader.readRaw(GossipCertificate.signatureBytes))
+            serial: serial, expiry: isWorker ? expiry & ~GossipCertificate.workerBit : expiry,
+            signature: try reader.readRaw(GossipCertificate.signatureBytes), isWorker: isWorker)
     }
 }

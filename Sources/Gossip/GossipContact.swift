@@ -14,6 +14,7 @@ package struct GossipContact: Hashable, Sendable {
     var toldAt: Instant?
     /// Raised when the peer was declared failed and turned out to be running.
     var backOff = TimeoutBackOff()
+    var allowance: WorkerAllowance = WorkerAllowance()
 
     package init() {}
 

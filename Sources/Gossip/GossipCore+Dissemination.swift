@@ -8,8 +8,8 @@ extension GossipCore {
     // MARK: In
 
     mutating func onDatagram(
-        _ payload: [UInt8], from: MachineName, address: PeerAddress, at now: Instant,
-        into out: inout Outbox<GossipEffect>
+        _ payload: [UInt8], from: MachineName, isWorker: Bool = false, address: PeerAddress,
+        at now: Instant, into out: inout Outbox<GossipEffect>
     ) {
         // The sealer cannot open what this machine sealed, so this is a mistake of the shell.
         guard from != local.name else { return }
@@ -21,13 +21,17 @@ extension GossipCore {
             return
         }
         if members.contains(from) { contacts[from, default: GossipContact()].lastHeard = now }
-        handle(datagram, from: from, address: address, at: now, into: &out)
+        if isWorker {
+            handle(datagram, fromWorker: from, address: address, at: now, into: &out)
+        } else {
+            handle(datagram, from: from, address: address, at: now, into: &out)
+        }
         tellIfAccused(from, address: address, message: datagram.message, at: now, into: &out)
     }
 
     /// A message over a link: state that a comparison brought, or an offer.
     mutating func onReliable(
-        _ payload: [UInt8], from: MachineName, at now: Instant,
+        _ payload: [UInt8], from: MachineName, isWorker: Bool = false, at now: Instant,
         into out: inout Outbox<GossipEffect>
     ) {
         guard from != local.name else { return }
@@ -39,9 +43,12 @@ extension GossipCore {
             return
         }
         // What comes over a link has no source to answer to, and links carry nothing else.
+        let address = members[from]?.address ?? local.address
         switch message.message {
-        case .state, .offer:
-            let address = members[from]?.address ?? local.address
+        case .state where isWorker, .offer where isWorker:
+            handle(message, fromWorker: from, address: address, at: now, into: &out)
+        case .state, .offer,
+            .gossip where local.isWorker && !isWorker:
             handle(message, from: from, address: address, at: now, into: &out)
         default:
             let error = DecodeError(expected: "state or an offer", offset: 0)
@@ -49,7 +56,7 @@ extension GossipCore {
         }
     }
 
-    private mutating func handle(
+    mutating func handle(
         _ datagram: GossipDatagram, from: MachineName, address: PeerAddress, at now: Instant,
         into out: inout Outbox<GossipEffect>
     ) {
@@ -117,6 +124,7 @@ extension GossipCore {
     mutating func spread(
         _ rumor: Rumor, isRefutation: Bool = false, into out: inout Outbox<GossipEffect>
     ) {
+        guard maySpread(rumor) else { return }
         let subject: RumorQueue.Subject
         let rank: RumorQueue.Rank
         switch rumor {
@@ -131,6 +139,7 @@ extension GossipCore {
             rank = .assignment
         }
         let encoded: [UInt8] = GossipCodec.encode(rumor)
+        pushToWorkers(encoded)
         if case .assignment(let key) = subject, !Rumor.fitsDatagram(encoded) {
             pushes.add(key)
         } else if rumors.enqueue(encoded, about: subject, rank: rank) {
@@ -152,7 +161,7 @@ extension GossipCore {
         first: [[UInt8]] = [], into out: inout Outbox<GossipEffect>
     ) {
         var payload = GossipCodec.encode(message, rumors: first)
-        if !rumors.isEmpty {
+        if !rumors.isEmpty, local.isWorker || members[name]?.isWorker != true {
             let budget = GossipLimits.payloadBytesMax - payload.count
             for rumor in rumors.take(budget: budget, limit: sendsPerRumor).joined() {
                 payload.append(contentsOf: rumor)
@@ -164,7 +173,10 @@ extension GossipCore {
     mutating func runGossip(at now: Instant, into out: inout Outbox<GossipEffect>) {
         guard !rumors.isEmpty, hasPeers, now >= nextGossipAt else { return }
         nextGossipAt = now + configuration.gossipInterval
-        let targets = sample(configuration.gossipFanout) { _ in true }
+        let isWorker: Bool = local.isWorker
+        let targets = sampleServersFirst(configuration.gossipFanout) { isWorker || !$0.isWorker }
+        // Another server that appears later learns it by the exchange.
+        guard !targets.isEmpty else { return rumors = RumorQueue() }
         let header = GossipCodec.encode(GossipMessage.gossip, rumors: [])
         let batches = rumors.take(
             datagrams: GossipLimits.gossipBurst,

@@ -20,7 +20,8 @@ extension GossipCore {
     /// Offers to one random live peer; without one there is nothing to compare with.
     mutating func startExchange(at now: Instant, into out: inout Outbox<GossipEffect>) {
         scheduleExchange(after: configuration.exchangeInterval, at: now)
-        guard let name = sample(1, where: { $0.status == .alive }).first else { return }
+        guard let name = sample(1, where: { $0.status == .alive && !$0.isWorker }).first
+        else { return }
         sendOffer(to: name, wantsAnswer: true, into: &out)
     }
 
@@ -32,6 +33,7 @@ extension GossipCore {
     mutating func sendOffer(
         to name: MachineName, wantsAnswer: Bool, into out: inout Outbox<GossipEffect>
     ) {
+        guard !local.isWorker || members[name]?.isWorker == false else { return }
         if wantsAnswer { exchangeGains = 0 }
         // Where every bucket has thousands of entries, any change would send them all.
         let isFine: Bool =
@@ -69,7 +71,7 @@ extension GossipCore {
     ) -> Bool {
         var builder = StateBuilder()
         let memberGroups = Self.differences(memberDigests, offer.memberDigests)
-        for group in memberGroups {
+        for group in memberGroups where !local.isWorker {
             for member in transferableMembers(ofGroup: group, at: now) {
                 builder.append(GossipCodec.encode(Rumor.member(member)))
             }

@@ -30,7 +30,8 @@ extension GossipCore {
             if isState { exchangeGains += 1 }
             out.append(.assignmentChanged(entry))
             // What a comparison brought is old news to most; what an event brought travels on.
-            if !isState { spread(.assignment(entry), into: &out) }
+            guard isState else { return spread(.assignment(entry), into: &out) }
+            if !fedWorkers.isEmpty { pushToWorkers(GossipCodec.encode(rumor)) }
         }
     }
 
@@ -165,7 +166,7 @@ extension GossipCore {
             guard let entry = members.entry(of: name),
                 let retention = retention(of: entry.member.status),
                 now - entry.changedAt >= retention,
-                entry.member.status == .left || !kept.contains(name)
+                (entry.member.status == .left && !local.isWorker) || !kept.contains(name)
             else { continue }
             members.remove(name)
             seeds.removeAll { $0.name == name }
@@ -236,7 +237,7 @@ extension GossipCore {
     /// Asks one failed member whether it is back. The ping carries the accusation, so a
     /// living one refutes; both sides of a healed partition do this.
     mutating func runReconnect(at now: Instant, into out: inout Outbox<GossipEffect>) {
-        let names = members.failedNames
+        let names = missedMembers
         guard now >= nextReconnectAt, !names.isEmpty else { return }
         nextReconnectAt = now + configuration.reconnectInterval
         guard let member = members[names[random.below(names.count)]] else { return }

@@ -63,6 +63,10 @@ extension GossipCore {
             let name = witnessQueue.removeFirst()
             if members[name]?.status == .suspect { return name }
         }
+        while !accused.isEmpty {
+            let name: MachineName = accused.removeFirst()
+            if members.isLive(name) { return name }
+        }
         isRingTurn.toggle()
         // With two peers the round is as quick as the ring.
         if configuration.probesSuccessor, isRingTurn, members.liveCount > 2,
@@ -110,7 +114,7 @@ extension GossipCore {
     private mutating func askHelpers(into out: inout Outbox<GossipEffect>) {
         guard var current = probe, let target = members[current.target] else { return }
         current.isIndirect = true
-        current.helpers = sample(configuration.indirectProbes) { member in
+        current.helpers = sampleServersFirst(configuration.indirectProbes) { member in
             member.status == .alive && member.name != current.target
         }
         probe = current

@@ -105,7 +105,7 @@ extension GossipCore {
         return true
     }
 
-    private mutating func confirmSuspicion(
+    mutating func confirmSuspicion(
         of name: MachineName, accuser: MachineName, into out: inout Outbox<GossipEffect>
     ) {
         guard var suspicion = suspicions[name], let incarnation = members[name]?.incarnation,

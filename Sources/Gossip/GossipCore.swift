@@ -46,6 +46,8 @@ package struct GossipCore: Sendable {
     var isRingTurn = false
     /// Suspects of other accusers that this machine probes before its turn.
     var witnessQueue: [MachineName] = []
+    /// Members that workers suspect, which this node probes next.
+    var accused: [MachineName] = []
     var probe: Probe?
     var nextProbeAt: Instant
     var relays: [RelayedPing] = []
@@ -57,6 +59,9 @@ package struct GossipCore: Sendable {
     var rumors = RumorQueue()
     var nextGossipAt: Instant
     var pushes: PushQueue = PushQueue()
+    var fedWorkers: [MachineName] = []
+    var workerNews: StateBuilder = StateBuilder(.gossip)
+    var nextWorkerPushAt: Instant = .zero
 
     var seeds: [GossipSeed] = []
     var seedCursor = 0
@@ -152,6 +157,12 @@ package struct GossipCore: Sendable {
         case .wake: onWake(at: now, into: &out)
         case .datagram(let from, let address, let payload):
             onDatagram(payload, from: from, address: address, at: now, into: &out)
+        case .fromWorker(let name, let address?, let payload):
+            onDatagram(payload, from: name, isWorker: true, address: address, at: now, into: &out)
+        case .fromWorker(let name, nil, let payload):
+            onReliable(payload, from: name, isWorker: true, at: now, into: &out)
+        case .feed(let workers): fedWorkers = workers
+        case .tell(let worker, let rows): tell(worker, rows, into: &out)
         case .join(let seeds): onJoin(seeds, at: now, into: &out)
         case .publish(let entry): onPublish(entry, into: &out)
         case .updateTags(let tags): onUpdateTags(tags, into: &out)
@@ -174,13 +185,14 @@ package struct GossipCore: Sendable {
         var earliest = leavingUntil ?? nextSweepAt
         func consider(_ instant: Instant) { earliest = min(earliest, instant) }
         if !rumors.isEmpty, hasPeers { consider(nextGossipAt) }
+        if workerNews.bytes > 0 { consider(nextWorkerPushAt) }
         for relay in relays { consider(relay.nackAt ?? relay.expiresAt) }
         guard leavingUntil == nil else { return earliest }
         if let timeout = probeDeadline { consider(timeout) }
         if let due = pushes.deadline { consider(due) }
         if hasPeers { consider(nextExchangeAt) }
         if !seeds.isEmpty { consider(nextJoinAt) }
-        if !members.failedNames.isEmpty { consider(nextReconnectAt) }
+        if !missedMembers.isEmpty { consider(nextReconnectAt) }
         return earliest
     }
 
@@ -200,6 +212,7 @@ package struct GossipCore: Sendable {
     private mutating func onWake(at now: Instant, into out: inout Outbox<GossipEffect>) {
         absorbStall(at: now, into: &out)
         runRelays(at: now, into: &out)
+        defer { runWorkerPushes(at: now, into: &out) }
         if let leavingUntil {
             runGossip(at: now, into: &out)
             if now >= leavingUntil {

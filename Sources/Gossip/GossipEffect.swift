@@ -19,6 +19,8 @@ package enum GossipEffect: Equatable, Sendable {
     indirect case assignmentChanged(AssignmentEntry)
     /// A `.publish` that the table did not take, and why. `.known` is normal after a restart.
     case publishRefused(AssignmentKey, AssignmentVerdict)
+    /// A worker has these rows, and this table has not even their tombstones.
+    case unknownRows([AssignmentKey], worker: MachineName)
     /// An `.updateTags` that exceeds ``GossipLimits``; the old tags stay.
     case tagsRefused
     /// Bytes of an authenticated peer that are not of this protocol: to be counted.
@@ -47,4 +49,6 @@ package enum GossipMark: String, Hashable, Sendable, CaseIterable {
     case barred
     /// This machine probed a suspect out of turn, as one of its witnesses.
     case witnessed
+    /// A worker's claim about something other than itself was ignored.
+    case unauthorized
 }

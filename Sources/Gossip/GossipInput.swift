@@ -20,6 +20,12 @@ package enum GossipInput: Hashable, Sendable {
     case wake
     /// An opened datagram; `from` is the name that its seal proves, `address` its source.
     case datagram(from: MachineName, address: PeerAddress, payload: [UInt8])
+    /// The same from a node whose certificate is a worker's; without an address over a link.
+    case fromWorker(MachineName, address: PeerAddress?, payload: [UInt8])
+    /// From now on this server pushes its news to these workers.
+    case feed([MachineName])
+    /// Sends rows to one worker alone.
+    case tell(MachineName, [AssignmentEntry])
     /// Ask these peers for membership until one answers. Seeds add up; a seed equal to this
     /// machine is ignored.
     case join(seeds: [GossipSeed])

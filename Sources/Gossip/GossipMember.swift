@@ -129,6 +129,9 @@ extension GossipMember {
     /// The tag of a node that takes entries beyond ``GossipLimits/datagramEntryBytesMax`` and
     /// offers of ``GossipLimits/fineTableBuckets``; version 0.13 does not.
     package static let largeTablesTag: String = "large"
+    /// A record that a worker sends is taken only with this tag.
+    package static let workerTag: String = "w"
 
-    package var takesLargeTables: Bool { tags[Self.largeTablesTag] != nil }
+    package var takesLargeTables: Bool { tags[Self.largeTablesTag] != nil || isWorker }
+    package var isWorker: Bool { tags[Self.workerTag] != nil }
 }

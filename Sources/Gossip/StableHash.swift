@@ -18,7 +18,9 @@ package struct StableHash {
         combine(0xFF as UInt8)
     }
 
-    mutating func combine(_ word: UInt64) {
+    package mutating func combine(_ bytes: [UInt8]) { for byte in bytes { combine(byte) } }
+
+    package mutating func combine(_ word: UInt64) {
         for shift in stride(from: 0 as UInt64, to: 64, by: 8) {
             combine(UInt8(truncatingIfNeeded: word >> shift))
         }

@@ -5,19 +5,21 @@ struct StateBuilder {
     private var count: Int = 0
     private(set) var bytes: Int = 0
 
-    private static let header: [UInt8] = GossipCodec.encode(GossipMessage.state, rumors: [])
+    private let header: [UInt8]
+
+    init(_ message: GossipMessage = .state) { header = GossipCodec.encode(message, rumors: []) }
 
     mutating func append(_ rumor: [UInt8]) {
         guard bytes < GossipLimits.exchangeBytesMax else { return }
         bytes += rumor.count
         // Version 0.13 drops a whole message for one large entry, so that travels alone.
-        guard Rumor.fitsDatagram(rumor) else { return payloads.append(Self.header + rumor) }
+        guard Rumor.fitsDatagram(rumor) else { return payloads.append(header + rumor) }
         if payload.count + rumor.count > GossipLimits.linkPayloadBytesMax
             || count >= GossipLimits.linkRumorsMax
         {
             flush()
         }
-        if payload.isEmpty { payload = Self.header }
+        if payload.isEmpty { payload = header }
         payload.append(contentsOf: rumor)
         count += 1
     }

@@ -13,10 +13,12 @@ extension KubeletCore {
             for (key, json) in changes { waitingPods[key] = json }
             return
         }
+        var changes: [(ObjectKey, JSON?)] = changes
         if isFirst {
-            for (key, json) in changes { waitingPods[key] = json }
+            let parts = endRecall(changes, now, &out)
+            for (key, json) in parts.others { waitingPods[key] = json }
             admitWaiting(now, &out)
-            return
+            changes = parts.recalled
         }
         for (key, json) in changes where !takeMirror(key, json) {
             if let json {

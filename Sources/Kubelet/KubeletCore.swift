@@ -32,6 +32,7 @@ package struct KubeletCore: Sendable {
     /// Pods told before the first list.
     var waitingPods: [ObjectKey: JSON] = [:]
     var knowsPods = false
+    var recalled: RecalledPods = RecalledPods()
     var wakeAt: [String: Instant] = [:]
     /// When the lease of each fenced Pod ends, as far as it was known at the Pod's last turn.
     var leaseEnds: [String: Instant] = [:]
@@ -134,6 +135,7 @@ package struct KubeletCore: Sendable {
         case .daemonStalled: startLimit.noteStall(at: now)
         case .shutdown(let grace, let criticalGrace): onShutdown(grace, criticalGrace, now)
         case .podsChanged(let changes): onPodsChanged(changes, now, &out)
+        case .podsRecalled(let pods): recalled.waiting = pods
         case .staticPods(let source, let manifests):
             onStaticPods(source, manifests, now, &out)
         case .documentsChanged(let changes): onDocumentsChanged(changes, now, &out)
@@ -316,6 +318,7 @@ package struct KubeletCore: Sendable {
     // MARK: After every input
 
     private mutating func settle(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
+        admitRecalled(now, &out)
         settleStatics(now, &out)
         if areResizesStale { updateTiers() }
         tiers.advance(now, &tickets, into: &out)
@@ -341,7 +344,9 @@ package struct KubeletCore: Sendable {
         reclaimerDeadline = reclaimer.deadline(after: now)
         // Before anything starts that is to be guarded.
         advanceFencing(now, &out)
-        queue.start(limits, sandboxesMax: startLimit.count) { out.append(.runtime($0, $1)) }
+        queue.start(limits, sandboxesMax: startLimit.count) { [recalled] in
+            out.append(.runtime($0, recalled.apply(to: $1)))
+        }
     }
 
     private mutating func observeNeeds(_ out: inout Outbox<KubeletEffect>) {

@@ -42,6 +42,8 @@ package enum KubeletInput: Sendable {
     /// Pods bound to this Node, with nil for one that is gone. The first one carries all of them
     /// and may be empty; until then nothing found in the runtime is taken for an orphan.
     case podsChanged([(ObjectKey, JSON?)])
+    /// Before those: the Pods that the node had at its last end, since it reaches no quorum.
+    case podsRecalled([Pod])
     /// All manifests of static Pods that a source has; at first, also when there are none, and
     /// at each change.
     case staticPods(StaticPodSource, [JSON])

@@ -93,6 +93,8 @@ extension MachineConfiguration {
             kubelet.maxPods = try section.integer("maxPods", or: kubelet.maxPods, in: 1...10_000)
             kubelet.acceptPresentImages = try section.bool(
                 "acceptPresentImages", or: kubelet.acceptPresentImages)
+            kubelet.startWithoutQuorum = try section.bool(
+                "startWithoutQuorum", or: kubelet.startWithoutQuorum)
             try readPodLimits(section)
             try readStaticPods(section)
         }

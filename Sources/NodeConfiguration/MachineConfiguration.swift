@@ -163,6 +163,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         /// For machines without a registry: an image that is present is used as it is, even
         /// where the Pod's imagePullPolicy is Always.
         package var acceptPresentImages = false
+        package var startWithoutQuorum: Bool = true
         /// Images pulled at once; 1 pulls one after the other.
         package var parallelPulls = 4
         /// A container's log is set aside at this size, and the oldest beyond the number go.

@@ -3,6 +3,7 @@ import ClusterSetup
 import Foundation
 package import JSON
 package import NodeConfiguration
+package import Objects
 
 /// The options of `podmesh up`, and the configuration that it makes of them and of the machine.
 package struct NodeDefaults: Sendable {
@@ -97,6 +98,19 @@ package struct NodeDefaults: Sendable {
             return (fields, node)
         } catch let error as ConfigurationError where error.line == nil {
             throw blameOption(for: error, hostName: host)
+        }
+    }
+
+    /// The labels and taints, for a token.
+    package func workerProfile() throws -> WorkerProfile {
+        var fields: JSON = ["name": "worker", "address": "192.0.2.1"]
+        for option in options { fields[path: option.field] = option.value }
+        do {
+            let node: MachineConfiguration.Registration =
+                try MachineConfiguration(yaml: "", file: "", over: fields).node
+            return WorkerProfile(labels: node.labels, taints: node.taints.map(\.json))
+        } catch {
+            throw blameOption(for: error, hostName: "")
         }
     }
 

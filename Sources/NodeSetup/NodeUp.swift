@@ -5,7 +5,7 @@ import ClusterSetup
 import Foundation
 import HostSystem
 import JSON
-import NodeConfiguration
+package import NodeConfiguration
 package import PKI
 
 /// `podmesh up`: from an installed package to a Ready node. Each step skips what is done already.
@@ -30,8 +30,8 @@ package struct NodeUp: Sendable {
         self.say = say
     }
 
-    /// Returns the command with which further nodes join.
-    package func run() async throws -> String {
+    /// Returns the command with which further nodes join; nil on a worker.
+    package func run() async throws -> String? {
         let (configuration, created): (MachineConfiguration, String?) = try await configure()
         do {
             try await enterCluster(configuration)
@@ -42,7 +42,12 @@ package struct NodeUp: Sendable {
             }
             throw error
         }
-        return try await start(configuration)
+        guard IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker else {
+            return try await start(configuration)
+        }
+        try await startServices(configuration)
+        say("Worker \(configuration.name) is Ready. Use kubectl on a server.")
+        return nil
     }
 
     /// The same with a cluster from a backup.
@@ -59,18 +64,32 @@ package struct NodeUp: Sendable {
         return try await start(configuration)
     }
 
-    /// The steps for a machine that is in a cluster.
-    func start(_ configuration: MachineConfiguration) async throws -> String {
+    /// What to run on a new machine.
+    package static func command(joining token: JoinToken, through node: MachineConfiguration)
+        -> String
+    {
+        var token: JoinToken = token
+        token.server = "\(node.address):\(node.api.port)"
+        // Timeouts must be equal on all nodes, and the patient profile's are the longest.
+        let isPatient: Bool = node.raft.electionTimeoutMilliseconds >= 2_500
+        return "podmesh up --join \(token)\(isPatient ? " --patient" : "")"
+    }
+
+    private func startServices(_ configuration: MachineConfiguration) async throws {
         let services: NodeServices = NodeServices(configuration: configuration)
         try services.startRuntime()
         try services.startDaemon()
         try await waitUntilReady(configuration)
+    }
+
+    /// The steps for a server that is in a cluster.
+    func start(_ configuration: MachineConfiguration) async throws -> String {
+        try await startServices(configuration)
         let administration: ClusterAdministration = .init(configuration: configuration)
         if access(Self.kubeconfigPath, F_OK) != 0 {
             try writePrivately(try await administration.kubeconfig(), to: Self.kubeconfigPath)
         }
-        var next: JoinToken = try await administration.createToken(lifetimeSeconds: 24 * 3_600)
-        next.server = "\(configuration.address):\(configuration.api.port)"
+        let next: JoinToken = try await administration.createToken(lifetimeSeconds: 24 * 3_600)
         say(
             """
             Node \(configuration.name) is Ready. To use kubectl here:
@@ -78,9 +97,7 @@ package struct NodeUp: Sendable {
                 export KUBECONFIG=\(Self.kubeconfigPath)
 
             """)
-        // Timeouts must be equal on all nodes, and the patient profile's are the longest.
-        let isPatient: Bool = configuration.raft.electionTimeoutMilliseconds >= 2_500
-        return "podmesh up --join \(next)\(isPatient ? " --patient" : "")"
+        return Self.command(joining: next, through: configuration)
     }
 
     private var join: ClusterJoin? {

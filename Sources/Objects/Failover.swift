@@ -27,6 +27,13 @@ package enum Mobility: String, Sendable {
 
     package static let conditionType: String = "podmesh.io/Movable"
 
+    /// The Pod's revision, if ``write(on:obstacle:at:)`` has made the write.
+    package static func revision(confirmedBy write: ObjectWrite) -> UInt64? {
+        guard case .patch(let key, let patch, "status") = write, key.resource == .pods
+        else { return nil }
+        return patch["metadata"]?["resourceVersion"]?.string.flatMap { UInt64($0) }
+    }
+
     /// Sets the condition, unless the Pod has changed since the writer saw it.
     ///
     /// - Parameter obstacle: why the Pod is pinned.

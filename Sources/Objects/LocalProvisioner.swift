@@ -18,6 +18,26 @@ package enum LocalProvisioner {
         node.json["metadata"]?["annotations"]?[directoryAnnotation]?.string ?? root
     }
 
+    /// The node on which this provisioner has created the PersistentVolume.
+    package static func node(of volume: JSON) -> String? {
+        guard volume["metadata"]?["annotations"]?[provisionedBy]?.string == name else { return nil }
+        let terms: JSON? = volume["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"]
+        let expressions: [JSON] = (terms?.array ?? []).flatMap {
+            $0["matchExpressions"]?.array ?? []
+        }
+        let names: [String]? = expressions.first { $0["key"] == "kubernetes.io/hostname" }?[
+            "values"
+        ]
+            .strings
+        return names?.count == 1 ? names?.first : nil
+    }
+
+    /// Whether its PVC is gone, and its data is to go too.
+    package static func isToBeDeleted(_ volume: JSON) -> Bool {
+        volume["status"]?["phase"]?.string == "Released"
+            && volume["spec"]?["persistentVolumeReclaimPolicy"]?.string == "Delete"
+    }
+
     /// Whether the PersistentVolume is this provisioner's, and its path where it belongs.
     package static func isOwn(_ volume: JSON, in directories: [String]) -> Bool {
         guard let name = volume["metadata"]?["name"]?.string, name.hasBytePrefix(volumePrefix),

@@ -1,7 +1,7 @@
 import Base
 
 extension Node {
-    /// Every node serves the API, so each gets it when it joins.
+    /// Every server gets it when it joins.
     package static let controlPlaneLabel: String = "node-role.kubernetes.io/control-plane"
 
     /// Labels of Kubernetes' own that a kubelet sets (`k8s.io/kubelet/pkg/apis`).

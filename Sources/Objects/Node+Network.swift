@@ -57,8 +57,9 @@ extension Node {
     }
 
     package var isExcludedFromLoadBalancers: Bool {
-        json["metadata"]?["labels"]?["node.kubernetes.io/exclude-from-external-load-balancers"]
-            != nil
+        let labels: JSON? = json["metadata"]?["labels"]
+        return labels?["node.kubernetes.io/exclude-from-external-load-balancers"] != nil
+            || (isWorker && labels?[Self.loadBalancerLabel]?.string != "true")
     }
 
     private func annotation(_ name: String) -> String? {

@@ -78,7 +78,22 @@ package struct CertificateSubject: Sendable, Equatable {
         return (commonName, organizations)
     }
 
-    /// The machine that the certificate names, if it is a machine's.
+    /// The group of workers' certificates, and with a colon the start of their common names.
+    /// Nothing takes them for a node's by mistake, versions before 0.16 included.
+    static let workerGroup: String = "podmesh:worker"
+
+    /// The worker that the certificate names, if it is a worker's.
+    package var worker: MachineName? {
+        let prefix: String = "\(Self.workerGroup):"
+        guard organizations == [Self.workerGroup], commonName.hasBytePrefix(prefix) else {
+            return nil
+        }
+        return MachineName(String(commonName.dropFirstBytes(prefix.utf8.count)))
+    }
+
+    package var node: MachineName? { machine ?? worker }
+
+    /// The server that the certificate names, if it is a server's.
     package var machine: MachineName? {
         guard organizations.contains("system:nodes"), commonName.hasBytePrefix("system:node:")
         else { return nil }

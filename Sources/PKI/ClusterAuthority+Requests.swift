@@ -14,7 +14,9 @@ extension ClusterAuthority {
 
     /// Groups whose members may do everything, or are taken for machines of the cluster: nobody
     /// gets into them by a request.
-    private static let closedGroups: Set<String> = ["system:masters", "system:nodes"]
+    private static let closedGroups: Set<String> = [
+        "system:masters", "system:nodes", CertificateSubject.workerGroup,
+    ]
 
     private static let keyUsages = ["digital signature", "key encipherment"]
 

@@ -122,6 +122,22 @@ package struct ClusterAuthority: Sendable {
         }
     }
 
+    /// Without names or `serverAuth`, so that no client takes the worker for an API server. Nodes
+    /// verify it by its subject.
+    package func issueWorker(
+        _ worker: MachineName, publicKeyPEM: String, serial: UInt64, at now: WallTime
+    ) throws(ShellError) -> String {
+        try Self.reporting("issue a certificate for worker \(worker)") {
+            let subject = try DistinguishedName {
+                OrganizationName(CertificateSubject.workerGroup)
+                CommonName("\(CertificateSubject.workerGroup):\(worker)")
+            }
+            return try issue(
+                subject, publicKey: Certificate.PublicKey(pemEncoded: publicKeyPEM),
+                usages: [.clientAuth], alternatives: [], serial: Self.serialNumber(serial), at: now)
+        }
+    }
+
     /// Whether clients may reach a machine with that certificate at all of these addresses
     /// and DNS names.
     package static func certificate(_ text: String, isGoodAt hosts: [String]) -> Bool {

@@ -1,6 +1,16 @@
 package import Gossip
 
+extension IdentityDirectory {
+    /// False also for a machine that is in no cluster.
+    package var isWorker: Bool { (try? read())?.isWorker == true }
+}
+
 extension IdentityDirectory.Contents {
+    /// The certificate is what fixes the role.
+    package var isWorker: Bool {
+        (try? GossipCertificate(decoding: meshCertificate))?.isWorker == true
+    }
+
     /// What the machine speaks to the mesh with; nil when its key is damaged.
     package var sealer: DatagramSealer? {
         let current = IdentityDirectory.MeshKey(secretKey: meshKey, certificate: meshCertificate)

@@ -3,6 +3,7 @@ import Daemon
 import Foundation
 package import HostSystem
 package import JSON
+package import Objects
 package import Store
 
 /// What a newcomer presents: `ID.SECRET@FINGERPRINT`, and from `podmesh up` also `@ADDRESS:PORT`.
@@ -74,11 +75,13 @@ extension JoinToken {
     }
 
     /// The token as Kubernetes keeps bootstrap tokens.
-    package func secretDocument(expiry: WallTime) -> JSON {
+    ///
+    /// - Parameter worker: makes it admit workers, with these labels and taints.
+    package func secretDocument(expiry: WallTime, worker: WorkerProfile? = nil) -> JSON {
         func encoded(_ text: String) -> JSON {
             .string(Data(text.utf8).base64EncodedString())
         }
-        return [
+        var secret: JSON = [
             "apiVersion": "v1", "kind": "Secret",
             "metadata": ["name": .string(key.name), "namespace": .string(key.namespace)],
             "type": "bootstrap.kubernetes.io/token",
@@ -89,5 +92,9 @@ extension JoinToken {
                 "description": encoded("admits machines to the cluster"),
             ],
         ]
+        guard let worker else { return secret }
+        secret["type"] = .string(DaemonCore.workerTokenType)
+        secret[path: ["data", "node"]] = encoded(worker.json.text)
+        return secret
     }
 }

@@ -1,5 +1,5 @@
 package import Base
-import Daemon
+package import Daemon
 import Glibc
 package import Gossip
 package import HTTP
@@ -100,6 +100,10 @@ package final class PeerLinks {
         link(for: .state, to: peer, at: address).send { _ in [PeerFrame.stateKind] + state }
     }
 
+    package func send(_ frame: PeerFrame, to peer: MachineName, at address: PeerAddress) {
+        link(for: frame.kind, to: peer, at: address).send { _ in frame.bytes }
+    }
+
     /// The link, which the next ``flush()`` includes.
     private func link(
         for kind: PeerFrame.Kind, to peer: MachineName, at address: PeerAddress
@@ -113,8 +117,7 @@ package final class PeerLinks {
         links[key]?.close()
         if kind == .state { closeIdle() }
         let link = PeerLink(
-            peer: peer, address: address, isUrgent: kind == .log, eventLoop: eventLoop,
-            trust: trust)
+            peer: peer, address: address, kind: kind, eventLoop: eventLoop, trust: trust)
         links[key] = link
         unsent.append(link)
         return link
@@ -146,7 +149,7 @@ package final class PeerLinks {
 private final class PeerLink {
     let address: PeerAddress
     private let peer: MachineName
-    private let isUrgent: Bool
+    private let kind: PeerFrame.Kind
     private let eventLoop: any EventLoop
     private let trust: MachineTrust
     private var channel: (any Channel)?
@@ -170,11 +173,11 @@ private final class PeerLink {
     private static let retryDelay = TimeAmount.milliseconds(100)
 
     init(
-        peer: MachineName, address: PeerAddress, isUrgent: Bool, eventLoop: any EventLoop,
+        peer: MachineName, address: PeerAddress, kind: PeerFrame.Kind, eventLoop: any EventLoop,
         trust: MachineTrust
     ) {
         self.peer = peer
-        self.isUrgent = isUrgent
+        self.kind = kind
         self.address = address
         self.eventLoop = eventLoop
         self.trust = trust
@@ -224,13 +227,16 @@ private final class PeerLink {
         }
         isConnecting = true
         let trust = trust
-        let peer = peer
+        let (peer, admitsWorker) = (peer, kind.admitsWorkers)
+        let isUrgent: Bool = kind == .log || kind == .lease
         ClientBootstrap(group: eventLoop)
             .connectTimeout(Self.connectTimeout)
             .channelOption(PeerLinks.userTimeout, value: PeerLinks.unconfirmedMax)
             .channelOption(SocketPriority.option, value: isUrgent ? SocketPriority.urgent : 0)
             .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try trust.secure(channel, to: peer) }
+                channel.eventLoop.makeCompletedFuture {
+                    try trust.secure(channel, to: peer, admitsWorker: admitsWorker)
+                }
             }
             .connect(host: address.ip, port: Int(address.port))
             .assumeIsolated()
@@ -260,6 +266,7 @@ private final class InboundFrameHandler: ChannelInboundHandler {
     private let trust: MachineTrust
     private let receive: PeerLinks.Receive
     private var sender: MachineName?
+    private var isWorker: Bool = true
     private var frames = LinkFrames()
     private let decompressor: LogDecompressor = LogDecompressor()
 
@@ -272,7 +279,7 @@ private final class InboundFrameHandler: ChannelInboundHandler {
         if sender == nil, let subject = peerSubject(of: context),
             trust.enter(subject, on: context.channel)
         {
-            sender = subject.machine
+            (sender, isWorker) = (subject.node, subject.machine == nil)
         }
         guard let sender else {
             context.close(promise: nil)
@@ -282,7 +289,11 @@ private final class InboundFrameHandler: ChannelInboundHandler {
         let channel = context.channel
         do throws(LinkFrames.TooLarge) {
             while channel.isActive, let frame = try frames.next() {
-                receive(sender, PeerMessage(frame: frame, decompressor), channel)
+                let message: PeerMessage? =
+                    isWorker
+                    ? PeerMessage(ofWorker: frame) : PeerMessage(frame: frame, decompressor)
+                guard let message else { return context.close(promise: nil) }
+                receive(sender, message, channel)
             }
         } catch {
             context.close(promise: nil)

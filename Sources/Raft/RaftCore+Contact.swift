@@ -9,17 +9,20 @@ extension RaftCore {
     /// Of a leader: an instant after that machine's last contact, whether it is a member or not.
     package func contact(of machine: MachineName) -> Instant {
         position(of: machine).map { peers[$0].contact.latest }
+            ?? workerPosition(of: machine).map { workers[$0].contact.latest }
             ?? contacts.strangersSince
     }
 
-    /// Of a leader: the last answer of a member in this term; nil for another machine.
+    /// Of a leader: the last answer of a member or worker in this term; nil for another machine.
     package func lastHeard(_ member: MachineName) -> Instant? {
         position(of: member).map { peers[$0].lastHeard }
+            ?? workerPosition(of: member).map { workers[$0].contact.heard.heardAt }
     }
 
-    /// Of a leader: the members that have not answered it for so long, sorted by name.
+    /// Of a leader: the members and workers that have not answered it for so long.
     package func silentMembers(for span: Span, at now: Instant) -> [MachineName] {
         peers.filter { now - $0.lastHeard >= span }.map(\.name)
+            + workers.filter { now - $0.contact.heard.heardAt >= span }.map(\.name)
     }
 
     // MARK: A leader
@@ -31,6 +34,9 @@ extension RaftCore {
         for position in peers.indices {
             peers[position].contact.candidate = peers[position].contact.heard
         }
+        for position in workers.indices {
+            workers[position].contact.candidate = workers[position].contact.heard
+        }
     }
 
     mutating func confirmContacts(into out: inout Outbox<RaftEffect>) {
@@ -40,6 +46,9 @@ extension RaftCore {
         contacts.round = nil
         for position in peers.indices where !contacts.shunned.contains(peers[position].name) {
             peers[position].contact.confirmed = peers[position].contact.candidate
+        }
+        for position in workers.indices where !contacts.shunned.contains(workers[position].name) {
+            workers[position].contact.confirmed = workers[position].contact.candidate
         }
         // What earlier leaders decided about this machine's own Pods is known from here on.
         guard log.term(at: commitIndex) == term else { return }
@@ -61,6 +70,7 @@ extension RaftCore {
 
     mutating func onReadmit(_ member: MachineName) {
         contacts.shunned.removeAll { $0 == member }
+        if let worker = workerPosition(of: member) { workers[worker].contact.from = log.lastIndex }
         guard let position = position(of: member) else { return }
         peers[position].contact.from = log.lastIndex
     }

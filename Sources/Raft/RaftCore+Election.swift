@@ -212,6 +212,7 @@ extension RaftCore {
         incoming = nil
         reads.beginLeading()
         contacts.beginLeading(at: now)
+        beginLeadingWorkers(at: now)
         peers = []
         addPeers(next: log.lastIndex + 1, at: now)
         pendingBytes = log.entries(from: commitIndex + 1, through: log.lastIndex)

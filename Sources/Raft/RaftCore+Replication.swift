@@ -172,6 +172,7 @@ extension RaftCore {
         heartbeatDeadline = now + configuration.heartbeatInterval
         for position in peers.indices { sendHeartbeat(position: position, into: &out) }
         confirmContacts(into: &out)
+        echoWorkers(at: now, into: &out)
     }
 
     func sendHeartbeat(position: Int, into out: inout Outbox<RaftEffect>) {

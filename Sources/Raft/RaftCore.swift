@@ -76,6 +76,11 @@ package struct RaftCore: Sendable {
     var transfer: RaftTransfer?
     /// Bytes of entries that are not committed.
     var pendingBytes = 0
+    var nextEchoAt: Instant = .zero
+
+    /// Their contacts count only on a leader.
+    var workers: [RaftWorker] = []
+    var workerPositions: [MachineName: Int] = [:]
 
     var snapshotTickets = TicketCounter()
 
@@ -153,6 +158,11 @@ package struct RaftCore: Sendable {
         case .transferLeadership(let target): onTransfer(to: target, at: now, into: &out)
         case .shun(let member): onShun(member)
         case .readmit(let member): onReadmit(member)
+        case .worker(let name, let isKnown): onWorker(name, isKnown: isKnown, at: now)
+        case .fromWorker(let name, .response(let stamp)):
+            onWorkerResponse(stamp, from: name, at: now)
+        case .fromWorker(let name, .request(let stamp)):
+            onWorkerRequest(stamp, from: name, at: now, into: &out)
         case .falseVerdict: backOff.noteFalsePositive(at: now)
         case .wake: onWake(at: now, into: &out)
         }
@@ -178,6 +188,7 @@ package struct RaftCore: Sendable {
     package var name: MachineName { configuration.name }
     package var term: UInt64 { hardState.term }
     package var lastIndex: UInt64 { log.lastIndex }
+    package var isAppliedDurable: Bool { durability.durableIndex >= appliedIndex }
     /// The membership in effect.
     package var membership: RaftMembership { memberships.latest }
     package var snapshotMetadata: RaftSnapshotMetadata { snapshot }

@@ -5,6 +5,7 @@ package enum RaftEffect: Equatable, Sendable {
     /// Write the records, in order with all other persist effects; answer `.persisted`.
     case persist(RaftPersist)
     case send(to: MachineName, RaftMessage)
+    case sendToWorker(MachineName, WorkerLease.ServerMessage)
     /// Committed entries, in order, each exactly once in a run.
     case apply([RaftEntry])
     /// A linearizable read may be answered once this index is applied.

@@ -88,7 +88,7 @@ extension RaftCore {
     }
 
     /// A contact in this run shows that the terms of earlier runs are over, or their leader known.
-    private var knowsEveryPossibleLeader: Bool {
+    var knowsEveryPossibleLeader: Bool {
         contact != nil && memberships.latestIndex <= commitIndex
             && failsafe.hasSupportedOnlyVoters(
                 of: membership, since: log.term(at: commitIndex) ?? 0)

@@ -39,6 +39,9 @@ package enum RaftInput: Equatable, Sendable {
     /// All that was decided meanwhile is in the log. The machine is told of contact again when it
     /// has applied it.
     case readmit(MachineName)
+    /// A worker has appeared, or is forgotten. A leader keeps a lease for each.
+    case worker(MachineName, isKnown: Bool)
+    case fromWorker(MachineName, WorkerLease.WorkerMessage)
     /// Gossip declared a voter failed that was only slow: election timeouts grow for a while.
     case falseVerdict
     /// `deadline` has come.

@@ -1,4 +1,5 @@
 import Base
+import Objects
 
 /// One run of a cluster under one seed: it forms, gets work, suffers the faults that the seed
 /// drew, comes to rest, and is looked over.
@@ -30,9 +31,15 @@ package struct Simulation {
     private func run(isTraceKept: Bool) -> SimulationReport {
         var random = Random(seed: seed ^ 0x5EED)
         let plan = FaultPlan(random: &random, machines: machines, length: length)
+        let workers: Int = seed % 3 == 0 ? 1 + random.below(3) : 0
         let world = World(
-            seed: seed, machines: plan.machinesAtStart, plan: plan, isTraceKept: isTraceKept)
+            seed: seed, machines: plan.machinesAtStart, workers: workers, plan: plan,
+            isTraceKept: isTraceKept)
         world.trace.sink = trace
+        // Else the Pods of a Service with the Local policy might all be where none is announced.
+        for number in world.workers {
+            world.machines[number].labels[Node.loadBalancerLabel] = "true"
+        }
         let cluster = SimulatedCluster(world)
         var problem: String?
         if !cluster.form(within: Self.formLimit) {
@@ -46,6 +53,12 @@ package struct Simulation {
             if seed % 4 == 2 {
                 cluster.startVolumeLoad(trouble: random.fraction() * 0.25)
                 cluster.moveVolumes()
+            }
+            if workers > 0 { cluster.startSecretLoad() }
+            for liar in world.workers where random.chance(0.4) {
+                let span: Span = random.span(from: .seconds(1), to: .seconds(6))
+                world.schedule(
+                    .lie(liar, for: span), after: random.span(from: .zero, to: plan.length))
             }
             for (after, fault) in plan.faults { world.schedule(fault, after: after) }
             world.run(for: plan.length)

@@ -20,7 +20,7 @@ struct BackupCommand: AsyncParsableCommand {
 
         func administration() throws -> BackupAdministration {
             try requireRoot()
-            return BackupAdministration(try machine.read()) { remark("\($0)\n") }
+            return BackupAdministration(try machine.read().ofServer()) { remark("\($0)\n") }
         }
     }
 

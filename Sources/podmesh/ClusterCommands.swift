@@ -8,6 +8,8 @@ import Disk
 import Foundation
 import HostSystem
 import NodeConfiguration
+import NodeSetup
+import Objects
 import PKI
 
 struct InitCommand: AsyncParsableCommand {
@@ -146,16 +148,32 @@ struct TokenCommand: AsyncParsableCommand {
         @Option(help: "How many hours the token is valid.")
         var hours = 24
 
+        @Flag(help: "Admit workers, which hold only what their own Pods need. Prints a command.")
+        var worker: Bool = false
+
+        @Option(help: "A label for the workers' Nodes, as KEY=VALUE. Repeatable.")
+        var nodeLabel: [String] = []
+
+        @Option(help: "A taint for the workers' Nodes, as KEY=VALUE:EFFECT. Repeatable.")
+        var nodeTaint: [String] = []
+
         func validate() throws {
+            guard worker || (nodeLabel + nodeTaint).isEmpty else {
+                throw ValidationError("--node-label and --node-taint need --worker")
+            }
             guard (1...8_760).contains(hours) else {
                 throw ValidationError("--hours must be from 1 to 8760")
             }
         }
 
         func run() async throws {
-            let token = try await ClusterAdministration(configuration: machine.read())
-                .createToken(lifetimeSeconds: Int64(hours) * 3_600)
-            print(token)
+            var options: NodeDefaults = NodeDefaults()
+            (options.labels, options.taints) = (nodeLabel, nodeTaint)
+            let profile: WorkerProfile = try options.workerProfile()
+            let node: MachineConfiguration = try machine.read()
+            let token: JoinToken = try await ClusterAdministration(configuration: node)
+                .createToken(lifetimeSeconds: Int64(hours) * 3_600, worker: worker ? profile : nil)
+            print(worker ? NodeUp.command(joining: token, through: node) : "\(token)")
         }
     }
 }

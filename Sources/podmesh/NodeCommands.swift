@@ -85,10 +85,11 @@ struct UpCommand: AsyncParsableCommand {
         (defaults.labels, defaults.taints) = (nodeLabel, nodeTaint)
         (defaults.podCIDR, defaults.serviceCIDR) = (clusterCidr, serviceCidr)
         defaults.neverVotes = neverVote
-        let command: String = try await NodeUp(defaults: defaults, token: token) {
+        let command: String? = try await NodeUp(defaults: defaults, token: token) {
             remark("\($0)\n")
         }
         .run()
+        guard let command else { return }
         remark("To add a machine within 24 hours, run this on it:\n\n")
         print("    \(command)")
     }
@@ -163,7 +164,7 @@ struct RecoverCommand: AsyncParsableCommand {
     func run() async throws {
         try requireRoot()
         let configuration: MachineConfiguration = try .init(contentsOf: NodeUp.configurationPath)
-        let join: String = try await NodeRecovery(configuration) { remark("\($0)\n") }
+        let join: String = try await NodeRecovery(configuration.ofServer()) { remark("\($0)\n") }
             .run { if !yes { try confirm() } }
         remark("On each removed node that returns, run \"podmesh reset --force\", and then:\n\n")
         print("    \(join)")

@@ -2,6 +2,8 @@ import ArgumentParser
 import Foundation
 import HostSystem
 import NodeConfiguration
+import Objects
+import PKI
 
 @main
 struct PodmeshCommand: AsyncParsableCommand {
@@ -42,6 +44,14 @@ struct ConfigurationOption: ParsableArguments {
         } catch {
             throw CleanExit.failure(error.description)
         }
+    }
+}
+
+extension MachineConfiguration {
+    /// For a command that would go on with this node's files where a worker's daemon rejects it.
+    func ofServer() throws -> MachineConfiguration {
+        guard IdentityDirectory(dataDirectory: dataDirectory).isWorker else { return self }
+        throw CleanExit.failure(StatusError.needsServer.message)
     }
 }
 

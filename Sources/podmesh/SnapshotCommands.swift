@@ -46,7 +46,9 @@ struct SnapshotCommand: AsyncParsableCommand {
         func run() async throws {
             let isTerminal = isatty(FileHandle.standardError.fileDescriptor) == 1
             let passphrase = try passphraseFile.map { try KeyEnvelope.Opener.passphrase(in: $0) }
-            let (isCurrent, summary) = try await SnapshotDownload(configuration: machine.read())
+            let (isCurrent, summary) = try await SnapshotDownload(
+                configuration: machine.read().ofServer()
+            )
                 .save(to: file, passphrase: passphrase) { bytes in
                     guard isTerminal else { return }
                     remark("\r\(bytes >> 20) MiB")
@@ -74,7 +76,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         var output: OutputForm = .table
 
         func run() async throws {
-            let list: BackupList = try BackupList(machine.read())
+            let list: BackupList = try BackupList(machine.read().ofServer())
             print(output == .json ? list.json : list.table)
         }
     }

@@ -9,7 +9,7 @@ import ReplicatedStorage
 
 extension ConfigurationOption {
     func storage() throws -> StorageAdministration {
-        StorageAdministration(try read()) { remark("\($0)\n") }
+        StorageAdministration(try read().ofServer()) { remark("\($0)\n") }
     }
 }
 
@@ -44,7 +44,7 @@ struct StorageCommand: AsyncParsableCommand {
                 device != ""
             else { throw ValidationError("give either --size, such as 50Gi, or --device") }
             try requireRoot()
-            let configuration: MachineConfiguration = try machine.read()
+            let configuration: MachineConfiguration = try machine.read().ofServer()
             if let skew = try await Doctor(configuration).clockSkew().first {
                 throw CleanExit.failure("Ceph needs synchronized clocks: \(skew)")
             }
@@ -119,7 +119,8 @@ struct StorageCommand: AsyncParsableCommand {
 
         func archive() throws -> VolumeArchive {
             try requireRoot()
-            return try VolumeArchive(machine.read(), claim: pvc, namespace: namespace, file: file)
+            return try VolumeArchive(
+                machine.read().ofServer(), claim: pvc, namespace: namespace, file: file)
         }
     }
 

@@ -109,11 +109,13 @@ struct VerbsHarness {
         try self.write(write, as: .system(part))
     }
 
-    mutating func write(_ write: ObjectWrite, as user: UserInfo) throws -> WriteResult {
+    mutating func write(
+        _ write: ObjectWrite, as user: UserInfo, worker: WorkerProfile? = nil
+    ) throws -> WriteResult {
         var answers: WebhookAnswers?
         while true {
             switch api.handle(
-                write, by: user, snapshot: store.snapshot, at: wall, after: answers)
+                write, by: user, worker: worker, snapshot: store.snapshot, at: wall, after: answers)
             {
             case .ask(let calls, let open): answers = try ask(calls, open)
             case .done(let result):
@@ -125,6 +127,19 @@ struct VerbsHarness {
                 return commit.response.result(at: revision)
             }
         }
+    }
+
+    /// Registers the Pod's node, and creates the Pod as its kubelet creates a mirror Pod.
+    mutating func mirror(_ pod: JSON) throws -> JSON {
+        let name = try #require(Pod(pod).nodeName)
+        let node = try write(.create(.nodes, ["metadata": ["name": .string(name)]])).get()
+        let owner: JSON = [
+            "apiVersion": "v1", "kind": "Node", "name": .string(name), "controller": true,
+            "uid": .string(Node(node).uid),
+        ]
+        var pod = pod
+        pod["metadata"]?["ownerReferences"] = [owner]
+        return try write(.create(.pods, pod), as: .machine(name)).get()
     }
 
     /// Runs a request and returns the JSON of its answer, which must have that code.

@@ -41,6 +41,22 @@ import Testing
         #expect(world.objects.claims[claim.uid]?.volume?.homeNode == "b")
     }
 
+    @Test mutating func `a worker's PVC is not covered, and its old backup comes back on a server`()
+        throws
+    {
+        let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
+        world.apply(.patch(ObjectKey(.nodes, name: "b"), labels))
+        let before = world.backups.count { $0.label.title == "default/files" }
+        world.settle(afterHours: 24)
+        #expect(world.backups.count { $0.label.title == "default/files" } == before)
+        #expect(rejection { _ = try world.restoreRequest("files") }.contains("which is a worker"))
+        world.apply(.delete(BackupWorld.key("files")))
+        try world.restore("files")
+        world.settle()
+        let home = world.objects.claims[world.claim("files").uid]?.volume?.homeNode
+        #expect(home != nil && home != "b")
+    }
+
     @Test mutating func `a restore is rejected where it would harm, or could not end`() throws {
         let user = BackupWorld.pod(using: "db")
         #expect(

@@ -59,6 +59,19 @@ import Testing
         ).loss(of: "machine-1")["workloads"]?.array?.first
     }
 
+    @Test mutating func `a worker is no standby for an image that needs a pull Secret`() {
+        start(.deployments, others: ["amd64", "amd64"])
+        let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
+        cluster.must(.patch(ObjectKey(.nodes, name: "machine-2"), labels))
+        cluster.run(for: .seconds(10))
+        #expect(standbys == ["machine-2"])
+        for pod in cluster.pods() {
+            cluster.must(.patch(pod.key, ["spec": ["imagePullSecrets": [["name": "registry"]]]]))
+        }
+        cluster.run(for: .seconds(120))
+        #expect(standbys == ["machine-3"])
+    }
+
     @Test(arguments: [Resource.deployments, .statefulSets])
     mutating func `the standby and the successor are on a node that can run it`(kind: Resource) {
         start(kind, others: ["arm64", "amd64"])

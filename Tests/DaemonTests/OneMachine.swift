@@ -43,6 +43,9 @@ struct OneMachine {
     private(set) var probes: [(ticket: Ticket, probe: ExtensionProbe)] = []
     /// Where requests went that others answer.
     private(set) var streams: [Ticket: StreamTarget] = [:]
+    private(set) var holdsVirtualAddress = false
+    /// What it has sent to workers.
+    var feed: [ServerMessage] = []
     /// Whether the disk answers at once.
     var isDiskAnswering = true
     /// Whether the runtime responds to the kubelet's first requests, with nothing in it.
@@ -153,6 +156,8 @@ struct OneMachine {
                 case .sendRaft(_, _, .forwardProposal(let origin, let command), _):
                     forwarded.append((origin, command))
                 case .sendRaft(_, _, .heartbeat(_, _, let newest, _), _): round = newest
+                case .sendFeed(_, _, let frame):
+                    feed += (try? FeedCodec.decodeServerMessage(frame.bytes)).map { [$0] } ?? []
                 case .respond(let ticket, let response): responses[ticket] = response
                 case .barrierPassed(let ticket, let error): barriers[ticket] = error?.code ?? 200
                 case .watchBytes(let tickets, let bytes):
@@ -160,6 +165,7 @@ struct OneMachine {
                 case .scan(let ticket, let scan):
                     scans.append((ticket, scan))
                     if isScanning { inputs.append(takeScan()) }
+                case .holdVirtualAddress(let holds): holdsVirtualAddress = holds
                 case .seated(let ticket): seated.append(ticket)
                 case .endWatch(let ticket): endedWatches.insert(ticket)
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error

@@ -27,7 +27,8 @@ import Testing
     @Test mutating func `it follows the setting, and its Pods are admitted`() throws {
         cluster.start("a", [.traefik: "true"])
         cluster.start("b")
-        #expect(try pod()["affinity"]?.object == nil)
+        #expect(try pod()["affinity"]?["podAntiAffinity"]?.object == nil)
+        #expect(try pod()["affinity"]?["nodeAffinity"]?.text.contains("podmesh.io/worker") == true)
         #expect(try cluster.get("/api/v1/namespaces/kube-system/pods")?["items"]?.array?.count == 2)
         try cluster.create(
             "/apis/networking.k8s.io/v1/namespaces/default/ingresses",

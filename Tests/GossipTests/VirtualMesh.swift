@@ -246,7 +246,7 @@ struct VirtualMesh {
         case .assignmentChanged: machines[index].assignmentChanges += 1
         case .mark(let mark): machines[index].marks[mark, default: 0] += 1
         case .malformed(let from, let error): preconditionFailure("\(from) sent noise: \(error)")
-        case .publishRefused, .tagsRefused: break
+        case .publishRefused, .tagsRefused, .unknownRows: break
         }
     }
 

@@ -109,7 +109,7 @@ extension Cluster {
     /// was Ready all the time.
     func waitUntilAllReady() async throws {
         let wanted = Dictionary(uniqueKeysWithValues: names.map { ($0, "True") })
-        for machine in names.map(Optional.some) + [nil] {
+        for machine in names.prefix(servers).map(Optional.some) + [nil] {
             try await eventually("\(machine ?? "the leader") says that all Nodes are Ready") {
                 let found = try await readiness(through: machine)
                 guard found == wanted else { throw Failed("\(found)") }

@@ -12,6 +12,8 @@ struct Cluster: Sendable {
     let hasNewerRuntime: Bool
     /// For the script `up`.
     let option: String
+    /// The other nodes are workers.
+    let servers: Int
 
     var state: String { "\(folder)/state" }
     var configurations: String { "\(folder)/configs" }
@@ -47,6 +49,9 @@ struct Cluster: Sendable {
         of: 4, in: "repaired", networks: ["172.30.109"], option: "--installed")
     /// Three installed nodes, to lose with their disks.
     static let burnt = Cluster(of: 3, in: "burnt", networks: ["172.30.110"], option: "--installed")
+    /// An installed server and two workers.
+    static let withWorkers = Cluster(
+        of: 3, in: "workers", networks: ["172.30.113"], option: "--installed", servers: 1)
     /// Two installed nodes, for what users bring from k3s.
     static let migrated = Cluster(
         of: 2, in: "migrated", networks: ["172.30.108"], option: "--installed")
@@ -79,8 +84,9 @@ struct Cluster: Sendable {
 
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false,
-        option: String = ""
+        option: String = "", servers: Int = 7
     ) {
+        self.servers = servers
         self.option = option
         self.hasNewerRuntime = hasNewerRuntime
         root = Self.checkout
@@ -116,6 +122,7 @@ struct Cluster: Sendable {
             "PODMESH_CONFIGS": configurations, "PODMESH_STATE": state, "PODMESH_BINARY": binary,
             "KUBECONFIG": "\(state)/kubeconfig", "HOME": "\(folder)/home",
             "PODMESH_RUNTIME": hasNewerRuntime ? "\(root)/.build/newer-runtime" : "",
+            "PODMESH_SERVERS": "\(servers)",
         ]
     }
 
@@ -295,8 +302,8 @@ struct Cluster: Sendable {
     }
 
     /// Gives kubectl what it needs under the authority of now.
-    func renewKubeconfig() async throws {
-        let fresh = try await inside("machine-2", "podmesh", "kubeconfig")
+    func renewKubeconfig(from node: String = "machine-2") async throws {
+        let fresh = try await inside(node, "podmesh", "kubeconfig")
         guard fresh.succeeded else { throw Failed("\(fresh)") }
         try fresh.output.write(
             toFile: "\(state)/kubeconfig", atomically: true, encoding: .utf8)

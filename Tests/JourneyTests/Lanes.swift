@@ -13,7 +13,7 @@ actor Lanes {
     private static let first = [
         "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
-        "Applications", "Backups", "Reboots", "Recovery", "Guides", "PodPaths", "Setup",
+        "Applications", "Workers", "Backups", "Reboots", "Recovery", "Guides", "PodPaths", "Setup",
         "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.

@@ -62,6 +62,23 @@ extension JourneyTests {
             return try await cluster.runningContainers("test=outage", count: 12)
         }
 
+        @Test func `a server that boots without a quorum starts its Pods, with DNS`() async throws {
+            try await cluster.waitForVoters()
+            try await cluster.applyExample("subdomain")
+            _ = try await cluster.runningContainers("name=busybox", count: 1)
+            let pod = try await cluster.pod("busybox2")
+            for node in cluster.names { try await cluster.perform("kill", node) }
+            try await cluster.perform("start", pod.node)
+            try await eventually(within: .seconds(90), "the Pod responds at its name") {
+                let found = try await cluster.dig(pod.node, ["busybox-2.default-subdomain"])
+                try await cluster.shell(pod.node, "busybox ping -c 1 -W 1 \(found.first ?? "")")
+                return try found == [pod.address()]
+            }
+            try await cluster.settle()
+            try await cluster.waitUntilStatusIsCurrent("name=busybox")
+            #expect(try await cluster.pod("busybox2").containers.map(\.restartCount) == [1])
+        }
+
         @Test(arguments: [("partition", 2), ("pause", 3), ("partition", 10)])
         func `a short outage costs no container`(script: String, seconds: Int) async throws {
             let before = try await deploy()

@@ -50,7 +50,7 @@ import X509
         #expect(start == Date(timeIntervalSince1970: TimeInterval(now.seconds - 300)))
     }
 
-    @Test(arguments: ["system:masters", "system:nodes"])
+    @Test(arguments: ["system:masters", "system:nodes", "podmesh:worker"])
     func `nobody becomes a master or a machine by a request`(_ group: String) throws {
         let authority = try ClusterAuthority.create(id: "a1", at: now)
         let spec = try spec(groups: ["people", group])

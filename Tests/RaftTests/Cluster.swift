@@ -218,6 +218,7 @@ struct Cluster {
         case .send(let peer, let message): try send(message, from: number, to: peer)
         case .apply(let entries):
             for entry in entries { try checker.apply(entry, to: machines[number]) }
+        case .sendToWorker: break
         case .readReady(let ticket, let index):
             try checker.finishRead(ticket, index: index)
         case .readRejected(let ticket, _): checker.forgetRead(ticket)

@@ -13,4 +13,12 @@ import Testing
         #expect(repair.duration <= .seconds(3))
         #expect(trial.runningPods == 260)
     }
+
+    @Test func `a worker gets 4 KB at most for a Pod that is replaced elsewhere`() throws {
+        let trial = try ScaleTrial(
+            seed: 1, nodes: 25, workers: 22, deployments: 100, cpuTime: { .zero })
+        let repair = try trial.kill(leader: false)
+        #expect(repair.duration <= .seconds(3))
+        #expect(repair.load.bytesToEachNode / repair.lostPods <= 4_000)
+    }
 }

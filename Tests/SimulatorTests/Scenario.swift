@@ -4,8 +4,8 @@ import Simulator
 /// Words for scenarios: what a test does to a cluster, by role instead of by number.
 extension SimulatedCluster {
     /// A cluster of machines in a kind world, formed.
-    static func formed(seed: UInt64, machines: Int = 3) -> SimulatedCluster? {
-        let cluster = SimulatedCluster(World(seed: seed, machines: machines))
+    static func formed(seed: UInt64, machines: Int = 3, workers: Int = 0) -> SimulatedCluster? {
+        let cluster = SimulatedCluster(World(seed: seed, machines: machines, workers: workers))
         return cluster.form() ? cluster : nil
     }
 

@@ -28,13 +28,21 @@ found_cluster() {
     become_member "$1"
 }
 
+is_to_be_worker() { [ "${1#machine-}" -gt "${PODMESH_SERVERS:-7}" ]; }
+
+# token_for NAME MEMBER
+token_for() {
+    is_to_be_worker "$1" || { cat "$state/join-token" && return; }
+    in_machine "$2" podmesh token create --worker 2>/dev/null | cut --delimiter ' ' --fields 4
+}
+
 # join_cluster NAME MEMBER: tries until the member answers, for 20 seconds at most.
 join_cluster() {
     forget_membership "$1"
     answer=$state/machines/$1/join.log
     for attempt in $(seq 200); do
         if in_machine "$1" podmesh join --server "$(address_of "$2")" \
-            --token "$(cat "$state/join-token")" >"$answer" 2>&1; then
+            --token "$(token_for "$1" "$2")" >"$answer" 2>&1; then
             become_member "$1"
             return 0
         fi

@@ -4,8 +4,8 @@ import JSON
 import Objects
 import Store
 
-/// NodeRestriction (`plugin/pkg/admission/noderestriction`): a machine that writes over the API
-/// changes its own Node, the status of its own Pods, and mirror Pods of its own.
+/// NodeRestriction (`plugin/pkg/admission/noderestriction`): a node changes its own Node, the
+/// status of its own Pods, and mirror Pods of its own.
 extension Evaluation {
     /// Throws 403 for what a machine may not write.
     ///
@@ -81,6 +81,9 @@ extension Evaluation {
         guard let node = NodeAuthorizer.node(of: user), pod.nodeName == node else {
             throw refused(
                 target, "node requested token bound to a pod scheduled on a different node")
+        }
+        guard pod.metadata.annotations["kubernetes.io/config.mirror"] == nil else {
+            throw refused(target, "node requested token bound to a mirror pod")
         }
         try restrictAudiences(spec["audiences"].strings, of: pod, target)
     }

@@ -161,8 +161,15 @@ struct NodeAuthorizer {
 
     /// A volume is a node's business when a claim that a Pod there uses is bound to it.
     private func judgeVolume(_ action: Action, _ node: String) -> Verdict {
-        guard action.verb == "get" else { return Self.onlyGet }
         let key = Resource.persistentVolumes.key(name: action.name)
+        if action.verb == "delete" {
+            // The kubelet does that once it has removed the directory.
+            guard let volume = snapshot[key]?.json else { return .allowed }
+            return LocalProvisioner.node(of: volume) == node
+                && LocalProvisioner.isToBeDeleted(volume)
+                ? .allowed : .noOpinion("can only delete its own released local volumes")
+        }
+        guard action.verb == "get" else { return Self.onlyGet }
         return isUsed(snapshot[key]?.json, on: node) ? .allowed : Self.unrelated(node)
     }
 
@@ -202,7 +209,11 @@ struct NodeAuthorizer {
         snapshot.forEach(in: range) { _, document in
             guard document.mentions(node) else { return true }
             let pod = Pod(document.json)
-            isFound = pod.nodeName == node && isWanted(pod)
+            // A node makes its mirror Pods itself, so they give it no rights.
+            isFound =
+                pod.nodeName == node
+                && pod.metadata.annotations["kubernetes.io/config.mirror"] == nil
+                && isWanted(pod)
             return !isFound
         }
         return isFound

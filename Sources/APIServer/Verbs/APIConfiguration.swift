@@ -18,6 +18,7 @@ package struct APIConfiguration: Sendable {
     package var limits: APILimits
     /// In which CronJobs may name their schedules.
     package var zones: TimeZones
+    package var isWorker: Bool = false
 
     package init(
         serviceNetwork: IPv4Network, nodePorts: ClosedRange<Int> = 30_000...32_767,

@@ -15,13 +15,15 @@ extension APICore {
         let user =
             if let user = screening?.user { user } else { try authenticate(request, evaluation) }
         evaluation.user = user
-        evaluation.isRestrictedToNode = user.isMachine && !user.isMaster
         let target = screening?.target ?? RequestTarget(path: request.path, registry: registry)
         let query = try QueryParameters(request.query)
         if let timeout = query.first("timeout"), !timeout.isEmpty,
             !Action(request, target, query).isLongRunning
         {
             try Self.checkTimeout(timeout)
+        }
+        if configuration.isWorker, !Self.isServedByWorkers(request, target) {
+            throw StatusError.needsServer
         }
         // An administrator may do everything, so nobody need know what it is.
         if !user.isMaster {
@@ -64,6 +66,19 @@ extension APICore {
             return try evaluation.pass(to: remote)
         default:
             return .respond(try discover(request, target, query))
+        }
+    }
+
+    /// A worker's Store is partial, and nothing is written to it.
+    private static func isServedByWorkers(_ request: APIRequest, _ target: RequestTarget) -> Bool {
+        switch target {
+        case .health, .healthMetrics, .version, .metrics: return true
+        case .resource(let target) where target.resource == .nodes || target.resource == .pods:
+            if let subresource = target.subresource {
+                return Action.streams.contains(subresource.name)
+            }
+            return target.resource == .nodes && target.name != nil && request.method == .get
+        default: return false
         }
     }
 

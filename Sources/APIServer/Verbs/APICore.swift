@@ -194,15 +194,20 @@ package struct APICore: Sendable {
     }
 
     /// Evaluates a write of a part of podmesh itself.
+    ///
+    /// - Parameter worker: what the cluster has fixed of the user, if that is a worker's kubelet.
     package mutating func handle(
-        _ write: ObjectWrite, by user: UserInfo, snapshot: Snapshot, at wall: WallTime,
-        after answers: WebhookAnswers? = nil
+        _ write: ObjectWrite, by user: UserInfo, worker: WorkerProfile? = nil, snapshot: Snapshot,
+        at wall: WallTime, after answers: WebhookAnswers? = nil
     ) -> WriteOutcome {
         refresh(from: snapshot, needsRoles: false)
         var evaluation = Evaluation(
             registry: registry, configuration: configuration, snapshot: snapshot,
             wall: answers?.wall ?? wall, random: random)
         evaluation.user = user
+        evaluation.worker = worker.map {
+            WorkerRestriction(name: NodeAuthorizer.node(of: user) ?? "", profile: $0)
+        }
         evaluation.lostNodes = lostNodes
         evaluation.options = WriteOptions(manager: user.managerName)
         if !admission.isEmpty {
@@ -226,6 +231,7 @@ package struct APICore: Sendable {
         of write: ObjectWrite, _ evaluation: inout Evaluation
     ) -> WriteOutcome {
         do throws(StatusError) {
+            try evaluation.authorize(write)
             switch try evaluation.plan(write) {
             case .answer(let response, let revision):
                 return .done(response.result(at: revision))

@@ -56,6 +56,7 @@ extension Evaluation {
         target.definition.prepareForCreate(&document)
         document = target.definition.canonical(document)
         try restrictNode(document, replacing: nil, target)
+        try restrictWorker(&document, replacing: nil, target)
         try admit(\.onCreate, &document, replacing: nil, target, &writes)
         let errors = target.definition.validateCreate(document, zones: configuration.zones)
         guard errors.isEmpty else { throw target.definition.invalid(document, errors) }

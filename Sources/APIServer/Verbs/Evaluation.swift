@@ -15,8 +15,8 @@ struct Evaluation: Sendable {
     var random: Random
     var user = UserInfo.anonymous
     var authorizer = Authorizer()
-    /// Whether a machine asks over the API. What the daemon's own kubelet writes is its business.
-    var isRestrictedToNode = false
+    var isRestrictedToNode: Bool { user.isMachine && !user.isMaster }
+    var worker: WorkerRestriction?
     var options = WriteOptions(manager: "")
     var format = ResponseFormat.json
     var contacts = MachineContacts()

@@ -5,6 +5,19 @@ import Store
 
 /// The writes of podmesh's own parts, by the same verbs that serve clients.
 extension Evaluation {
+    /// A kubelet has a node's rights. Roles add none: they are for what else uses its name.
+    func authorize(_ write: ObjectWrite) throws(StatusError) {
+        guard isRestrictedToNode else { return }
+        try Authorizer(snapshot: snapshot).check(Action(write), by: user)
+        // A patch that fails can tell what is in the object, before admission rejects it.
+        guard case .patch(let key, _, _) = write, [.pods, .nodes].contains(key.resource),
+            let document = snapshot[key.storeKey]
+        else { return }
+        let owner: String? = key.resource == .pods ? Pod(document.json).nodeName : key.name
+        guard owner != NodeAuthorizer.node(of: user) else { return }
+        throw .forbidden(key.resource, key.name, "it belongs to another node")
+    }
+
     mutating func plan(_ write: ObjectWrite) throws(StatusError) -> Planned {
         switch write {
         case .create(let resource, let document):
@@ -61,5 +74,26 @@ extension Evaluation {
             target.subresource = known
         }
         return target
+    }
+}
+
+extension Action {
+    fileprivate init(_ write: ObjectWrite) {
+        func key(_ resource: Resource, _ document: JSON) -> ObjectKey {
+            let metadata: ObjectMeta = ObjectMeta(document["metadata"] ?? [:])
+            return ObjectKey(resource, namespace: metadata.namespace, name: metadata.name)
+        }
+        let (verb, object, subresource): (String, ObjectKey, String?) =
+            switch write {
+            case .create(let resource, let document): ("create", key(resource, document), nil)
+            case .update(let resource, let document, let part):
+                ("update", key(resource, document), part)
+            case .patch(let object, _, let part): ("patch", object, part)
+            case .delete(let object, _, _, _): ("delete", object, nil)
+            case .bind(let object, _, _): ("create", object, "binding")
+            }
+        self.init(
+            verb: verb, group: object.resource.group, resource: object.resource.plural,
+            subresource: subresource ?? "", namespace: object.namespace, name: object.name)
     }
 }

@@ -63,6 +63,7 @@ extension Evaluation {
             try admit(\.beforeUpdate, &document, replacing: old, target, &writes)
         }
         try restrictNode(document, replacing: old, target)
+        try restrictWorker(&document, replacing: old, target)
         let isOwned = try askMutators(
             &document, replacing: old, since: current.modRevision, target, isApplied: isApplied)
         if target.subresource?.name == "finalize" {

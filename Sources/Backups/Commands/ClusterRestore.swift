@@ -1,6 +1,7 @@
 import BackupPlan
 package import Base
 import Ceph
+import Daemon
 import Disk
 import Foundation
 import HostSystem

@@ -10,7 +10,7 @@ extension SnapshotArchive {
     static func write(
         _ store: StoreCore, _ metadata: RaftSnapshotMetadata, to path: String, passphrase: String?
     ) throws(ShellError) {
-        let members: [MachineRecord] = IdentityBook(store.snapshot).members
+        let members: [MachineRecord] = IdentityBook(store.snapshot).servers
         let recipients: KeyEnvelope.Recipients = KeyEnvelope.Recipients(
             machines: members.map { ($0.name, $0.vaultKey) }, passphrase: passphrase)
         try SnapshotWriter.write(

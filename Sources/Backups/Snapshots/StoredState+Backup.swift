@@ -13,7 +13,7 @@ extension StoredState {
         return try read(dataDirectory, keys: identity.read().storageKeys ?? .none)
     }
 
-    var members: [MachineRecord] { IdentityBook(store.snapshot).members }
+    var members: [MachineRecord] { IdentityBook(store.snapshot).servers }
 
     func address(of node: MachineName) -> String? {
         store.snapshot[Key(group: "", resource: "nodes", name: node.text)]

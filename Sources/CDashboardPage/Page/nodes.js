@@ -68,7 +68,7 @@ function head({ name, node, member, usage, state }) {
       tag(
         "dl.facts",
         fact("Gossip", member?.status ?? NONE),
-        fact("Raft", member?.role === "leader" ? tag("b", "★ leader") : member?.role || NONE),
+        fact("Role", member?.role === "leader" ? tag("b", "★ leader") : member?.role || NONE),
         fact("Round trip", roundTrip(member, isDown)),
         meter("CPU", ...amounts("cpu"), cpuText),
         meter("Memory", ...amounts("memory"), memoryText),

@@ -25,6 +25,7 @@ package final class RuntimeClient: Sendable {
     /// The name of its pause image, once known.
     let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
+    private let preferredAddress: PreferredAddress = PreferredAddress()
     /// Where each image runs, by the digest of its index or manifest.
     let architectures: NIOLockedValueBox<[String: Set<String>]> = NIOLockedValueBox([:])
     /// The path of the runtime's socket.
@@ -163,7 +164,7 @@ package final class RuntimeClient: Sendable {
         let options = CallOptions.within(deadline)
         switch request {
         case .runSandbox(let sandbox):
-            return .sandbox(try await runSandbox(sandbox, options))
+            return .sandbox(try await preferredAddress.run(sandbox, options, on: self))
         case .stopSandbox(let id): try await stopSandbox(id, options)
         case .removeSandbox(let id): try await removeSandbox(id, options)
         case .imageStatus(let image): return .image(try await imageStatus(image, options))

@@ -163,6 +163,7 @@ package enum BootstrapController: Controller {
     private static func servers(in state: ClusterState) -> [(name: String, address: String)] {
         state.records(.nodes)
             .filter { !$0.isBeingDeleted && !state.isMachineAway($0.key.name) }
+            .filter { $0.labels[Node.workerLabel] == nil }
             .compactMap { node in Node(node.json).internalAddress.map { (node.key.name, $0) } }
     }
 

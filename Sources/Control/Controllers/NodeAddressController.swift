@@ -42,8 +42,10 @@ package enum NodeAddressController: Controller {
             // Kubelets may keep Secrets for so many seconds; podmesh's hear of each change.
             let annotations: JSON = ["node.alpha.kubernetes.io/ttl": "0"]
             // Here, because a kubelet may not give itself a role, and this happens once a Node.
-            let role: String = record.labels[Node.controlPlaneLabel] ?? "true"
-            let labels: JSON = .object([Node.controlPlaneLabel: .string(role)])
+            let role: String =
+                Node(record.json).isWorker
+                ? "node-role.kubernetes.io/worker" : Node.controlPlaneLabel
+            let labels: JSON = .object([role: .string(record.labels[role] ?? "true")])
             result.propose(
                 .patch(
                     record.key,

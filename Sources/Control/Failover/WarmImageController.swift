@@ -91,7 +91,9 @@ package enum WarmImageController: Controller {
         let replicas: [String: Int] = state.replicaCounts[pod.controllerUID ?? ""] ?? [:]
         let pinning: Pinning = Pinning(of: pod, in: state)
         func isEligible(_ node: NodeRecord) -> Bool {
-            isPresent(node, in: state, context) && pinning.fits(on: node)
+            // A worker gets pull Secrets only with a Pod.
+            (!node.isWorker || images[0].pullSecrets.isEmpty || replicas[node.name] != nil)
+                && isPresent(node, in: state, context) && pinning.fits(on: node)
         }
         // A node lets only those Secrets use an image with which it has pulled it.
         func covers(_ node: NodeRecord) -> Bool {

@@ -33,6 +33,8 @@ package struct NodeRecord: Sendable, Equatable {
     /// Where it creates local volumes.
     let localDirectory: String
 
+    var isWorker: Bool { labels[Node.workerLabel] != nil }
+
     /// What Kubernetes' kubelet allows unless told otherwise.
     private static let podsMaxDefault: Int64 = 110
 

@@ -20,6 +20,10 @@ struct IdentityUpkeep: Sendable {
     var isAdvancing = false
     /// What the WAL said at the start; nil once the Store has been current.
     var stored: IdentityBook?
+    /// Since when this node has known a hurried rotation to be in its present phase.
+    var hurried: (generation: UInt64, since: Instant)?
+    /// A worker that never acknowledges must not keep the old CA trusted.
+    var isWaitForWorkersOver: Bool = false
 
     /// Certificates are dated by the calendar, by which nothing is scheduled, so they are looked
     /// at from time to time.
@@ -32,6 +36,16 @@ struct IdentityUpkeep: Sendable {
     mutating func noteMove(at now: Instant) {
         hasMoved = true
         renewingUntil = now + Self.probation
+    }
+
+    mutating func watchRotation(of keyring: Keyring, waiting limit: Span, at now: Instant) {
+        if !keyring.isHurried {
+            hurried = nil
+        } else if hurried?.generation != keyring.generation {
+            hurried = (keyring.generation, now)
+        }
+        isWaitForWorkersOver = hurried.map { now - $0.since >= limit } ?? false
+        if let hurried, !isWaitForWorkersOver { lookAgain(at: hurried.since + limit) }
     }
 
     mutating func lookAgain(at instant: Instant) {
@@ -47,6 +61,16 @@ extension DaemonCore {
         return IdentityView(
             local: configuration.name, wall: wallTime, voters: raft.membership.voters,
             live: Set(live), known: Set(members.map(\.name) + raft.membership.members))
+    }
+
+    /// The same for the next step of a rotation.
+    private var rotationView: IdentityView {
+        var view: IdentityView = identityView
+        if upkeep.isWaitForWorkersOver, upkeep.hurried?.generation == identities.keyring?.generation
+        {
+            view.live.subtract(identities.workers)
+        }
+        return view
     }
 
     /// Whether this machine was removed from the cluster. One that came back under its name has
@@ -77,6 +101,7 @@ extension DaemonCore {
     mutating func onIdentitiesChanged(
         at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
+        followRoles(at: now, into: &out)
         out.append(.trustChanged)
         for name in identities.names where identities.isRemoved(name) {
             guard let member = gossip[name], member.isLive || member.status == .failed,
@@ -89,6 +114,14 @@ extension DaemonCore {
         }
         membership.lookAgain(at: now)
         upkeep.lookAgain(at: now)
+    }
+
+    mutating func followRoles(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        guard worker == nil else {
+            return stepGossip(.keep(identities.servers.map(\.name)), at: now)
+        }
+        let workers: Set<MachineName> = Set(identities.workers)
+        withFeeds(at: now, into: &out) { $0.admit(workers, $1.snapshot, into: &$2) }
     }
 
     /// A removed machine may still be carried by rumors of members that have not heard.
@@ -130,8 +163,9 @@ extension DaemonCore {
             }
             upkeep.lookAgain(at: upkeep.renewingUntil)
         }
+        upkeep.watchRotation(of: keyring, waiting: configuration.limits.workerRotationWait, at: now)
         if leadership.isControlling, !upkeep.isAdvancing,
-            identities.mayAdvance(at: wallTime, identityView)
+            identities.mayAdvance(at: wallTime, rotationView)
         {
             upkeep.isAdvancing = true
             accept(.identity(nil, .advance), at: now, into: &out)
@@ -160,16 +194,18 @@ extension DaemonCore {
         into out: inout Outbox<DaemonEffect>
     ) -> IdentityBook.Decision? {
         // A Store that lagged when the newcomer came has caught up by the time of a conflict.
-        if case .admit(_, _, _, _, let token) = request, !store.holds(token) {
+        if let token = request.newcomer?.token, !store.holds(token) {
             finishIdentity(number, Self.lostToken, at: now, into: &out)
             return nil
         }
         do throws(StatusError) {
             // Admissions conflict on the keyring, so each is decided after the one before.
-            if case .admit(let name, _, _, _, _) = request, let full = limitRejection(of: name) {
-                throw full
+            if let name = request.newcomer?.name, let full = limitRejection(of: name) { throw full }
+            if case .admitWorker(let name, _, let profile, _) = request {
+                try checkWorker(name, profile)
             }
-            let decision = try identities.decide(request, identityView)
+            let decision = try identities.decide(
+                request, request == .advance ? rotationView : identityView)
             guard decision.operations.isEmpty else { return decision }
             finishIdentity(number, nil, at: now, into: &out)
         } catch {
@@ -187,6 +223,8 @@ extension DaemonCore {
         switch request {
         case .acknowledge: upkeep.isAcknowledging = false
         case .advance: upkeep.isAdvancing = false
+        case .ofWorker(let call, _, let response):
+            feeds.respond(to: call, error.map { .failure($0) } ?? .success(response))
         default: break
         }
         if error == nil { upkeep.lookAgain(at: now) }

@@ -59,8 +59,9 @@ extension IdentityBook {
                 "a CA rotation is already in progress; \"podmesh keyring\" shows its phase, and"
                     + " \"podmesh keyring rotate --now\" finishes it")
         }
-        let members = names.filter { !isRemoved($0) }
-        guard Set(authority.vault.keys.keys) == Set(members) else { throw Self.outdated }
+        guard Set(authority.vault.keys.keys) == Set(servers.map(\.name)) else {
+            throw Self.outdated
+        }
         keyring.authorities.append(authority)
         keyring.phase = .introducing
         keyring.generation += 1

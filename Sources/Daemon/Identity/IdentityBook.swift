@@ -57,8 +57,15 @@ package struct IdentityBook: Sendable {
 
     package func isRemoved(_ name: MachineName) -> Bool { records[name]?.isRemoved == true }
 
-    package var members: [MachineRecord] {
-        names.compactMap { records[$0] }.filter { !$0.isRemoved }
+    package var servers: [MachineRecord] {
+        names.compactMap { records[$0] }.filter { !$0.isRemoved && $0.worker == nil }
+    }
+
+    package var workers: [MachineName] { names.filter { worker($0) != nil } }
+
+    /// Nil for a server, and for a worker that was removed.
+    package func worker(_ name: MachineName) -> WorkerProfile? {
+        records[name].flatMap { $0.isRemoved ? nil : $0.worker }
     }
 
     /// The machines that were removed and did not come back.
@@ -92,6 +99,15 @@ package struct IdentityBook: Sendable {
             var decision = try admit(name, certified, vaultKey, boxes, view)
             decision.preconditions.append(token)
             return decision
+        case .admitWorker(let name, let certified, let profile, let token):
+            var decision = try admit(name, certified, [], [:], view, as: profile)
+            decision.preconditions.append(token)
+            return decision
+        case .ofWorker(let call, let request, _):
+            guard worker(call.worker) != nil else { throw Self.removedSelf }
+            var view: IdentityView = view
+            view.local = call.worker
+            return try decide(request, view)
         case .renew(let certified): return try renew(certified, view)
         case .remove(view.local, _):
             throw StatusError(
@@ -135,7 +151,7 @@ package struct IdentityBook: Sendable {
 
     private func admit(
         _ name: MachineName, _ certified: MachineRecord.Certified, _ vaultKey: [UInt8],
-        _ boxes: [String: [UInt8]], _ view: IdentityView
+        _ boxes: [String: [UInt8]], _ view: IdentityView, as worker: WorkerProfile? = nil
     ) throws(StatusError) -> Decision {
         if let refusal = refusal(ofNewcomer: name, view) { throw refusal }
         guard var keyring else { throw Self.noKeyring }
@@ -143,10 +159,12 @@ package struct IdentityBook: Sendable {
             certified.serial == nextSerial(of: name, at: certified.issuedAt)
         else { throw Self.outdated }
         for index in keyring.authorities.indices {
-            guard let box = boxes[keyring.authorities[index].id] else { throw Self.outdated }
+            let box: [UInt8]? = boxes[keyring.authorities[index].id]
+            guard box != nil || worker != nil else { throw Self.outdated }
             keyring.authorities[index].vault.keys[name] = box
         }
         var record = MachineRecord(name: name, certified: certified, vaultKey: vaultKey)
+        record.worker = worker
         record.barredUpTo = records[name].map { max($0.barredUpTo, $0.certified.serial) } ?? 0
         return Decision(
             preconditions: [unchanged(Keyring.key), unchanged(MachineRecord.key(of: name))],

@@ -1,4 +1,5 @@
 package import Base
+package import Objects
 package import Store
 
 /// A change of the cluster's identities that somebody asks for. ``IdentityBook`` answers it with
@@ -9,6 +10,9 @@ package enum IdentityRequest: Sendable, Equatable {
     case admit(
         MachineName, MachineRecord.Certified, vaultKey: [UInt8], boxes: [String: [UInt8]],
         token: Precondition)
+    case admitWorker(MachineName, MachineRecord.Certified, WorkerProfile, token: Precondition)
+    /// What a worker asks for itself, and is responded if it succeeds.
+    indirect case ofWorker(WorkerCall, IdentityRequest, WorkerResponse = .done)
     /// This machine has new certificates.
     case renew(MachineRecord.Certified)
     /// Bar a machine; one that is alive only if `evenIfAlive`.
@@ -24,6 +28,15 @@ package enum IdentityRequest: Sendable, Equatable {
     case acknowledge(UInt64)
     /// The leader takes the next step of a change that is under way, if it is due.
     case advance
+
+    /// The node to admit, and what must hold of its token.
+    var newcomer: (name: MachineName, token: Precondition)? {
+        switch self {
+        case .admit(let name, _, _, _, let token), .admitWorker(let name, _, _, let token):
+            (name, token)
+        default: nil
+        }
+    }
 }
 
 /// What a decision about identities depends on besides the Store.

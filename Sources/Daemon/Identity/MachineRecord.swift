@@ -1,5 +1,6 @@
 package import Base
 package import JSON
+package import Objects
 package import Store
 
 /// What the cluster has certified of one machine, and whether it is barred.
@@ -17,6 +18,8 @@ package struct MachineRecord: Hashable, Sendable {
     /// Certificates with at most this serial are refused; zero when none is.
     package var barredUpTo: UInt64
     package var removedAt: WallTime?
+    /// Nil for a server. A worker has no vault key, so nothing can be encrypted for it.
+    package var worker: WorkerProfile?
 
     package struct Certified: Hashable, Sendable {
         /// Raised with each certification of a name; the same in both certificates.
@@ -70,6 +73,7 @@ extension MachineRecord {
             "barredUpTo": .integer(Int64(clamping: barredUpTo)),
         ]
         if let removedAt { document["removedAt"] = .integer(removedAt.seconds) }
+        if let worker { document["worker"] = worker.json }
         if let previous = certified.previousSerial {
             document["previousSerial"] = .integer(Int64(clamping: previous))
         }
@@ -97,6 +101,7 @@ extension MachineRecord {
         self.acknowledged = acknowledged
         self.barredUpTo = barredUpTo
         certified.previousSerial = number("previousSerial")
+        worker = document["worker"].map(WorkerProfile.init)
         removedAt = document["removedAt"]?.integer.map { WallTime(seconds: $0) }
     }
 }

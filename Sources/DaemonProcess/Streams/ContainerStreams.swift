@@ -33,8 +33,7 @@ struct ContainerStreams: Sendable {
 
     func open(_ target: StreamTarget, for client: DaemonShell.ClientExchange) {
         switch target {
-        case .remote(let machine, let host, let port):
-            tunnel.open(to: machine, host: host, port: port, for: client)
+        case .remote(let node): tunnel.open(to: node, for: client)
         case .address(let proxied, let host, let port, let isTLS):
             HTTPProxy(
                 proxied: proxied, host: host, port: port, isTLS: isTLS, frontProxy: frontProxy

@@ -1,5 +1,6 @@
 import APIServer
 import Base
+import Daemon
 package import HTTP
 package import NIOCore
 package import NIOHTTP1
@@ -16,20 +17,25 @@ struct MachineTunnel {
     /// Headers that prove who the client is to this machine and mean nothing to the other.
     private static let ownHeaders = ["authorization", "host", "expect"]
 
-    func open(
-        to machine: MachineName, host: String, port: UInt16, for client: DaemonShell.ClientExchange
-    ) {
-        let exchange = client.exchange
+    /// All that a worker learns of a client's request.
+    private static let workerHeaders: Set<String> = [
+        "accept", "connection", "upgrade", "range", "sec-websocket-key", "sec-websocket-version",
+        "sec-websocket-protocol", "x-stream-protocol-version",
+    ]
+
+    func open(to node: MachineContact, for client: DaemonShell.ClientExchange) {
+        let (exchange, machine, host) = (client.exchange, node.name, node.host)
         guard client.user.fitsHeaders else {
             return exchange.refuse(
                 StatusError(.badRequest, "the user name is not a valid header value"))
         }
-        let (head, body) = (Self.head(of: client), client.request.body)
-        connect(to: machine, host, port, exchange) { channel in
-            try ProxiedAnswerHandler(
+        let (head, body) = (Self.head(of: client, forWorker: node.isWorker), client.request.body)
+        connect(to: node, exchange) { channel in
+            let handler: ProxiedAnswerHandler = ProxiedAnswerHandler(
                 exchange: exchange, host: host, target: host, prefix: "",
-                isHead: head.method == .HEAD
-            ).add(to: channel, for: head)
+                isHead: head.method == .HEAD)
+            handler.mayRedirect = !node.isWorker
+            try handler.add(to: channel, for: head)
         }.whenComplete { result in
             switch result {
             case .success(let upstream): exchange.pass(head, body, to: upstream)
@@ -39,7 +45,7 @@ struct MachineTunnel {
     }
 
     private func connect(
-        to machine: MachineName, _ host: String, _ port: UInt16, _ exchange: HTTPExchange,
+        to node: MachineContact, _ exchange: HTTPExchange,
         _ configure: @escaping @Sendable (any Channel) throws -> Void
     ) -> EventLoopFuture<any Channel> {
         let trust = trust
@@ -47,11 +53,11 @@ struct MachineTunnel {
             .connectTimeout(Self.connectTimeout)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try trust.secure(channel, to: machine)
+                    try trust.secure(channel, to: node.name, admitsWorker: node.isWorker)
                     try configure(channel)
                 }
             }
-            .connect(host: host, port: Int(port))
+            .connect(host: node.host, port: Int(node.port))
     }
 
     private static func unreachable(_ machine: MachineName, _ error: any Error) -> APIResponse {
@@ -61,11 +67,18 @@ struct MachineTunnel {
                 "node \"\(machine)\", which runs the pod, is unreachable: \(error)"))
     }
 
-    /// The request as HTTP/1.1, in the name of the user whom this machine authenticated.
-    private static func head(of client: DaemonShell.ClientExchange) -> HTTPRequestHead {
+    /// The request as HTTP/1.1, in the name of the user whom this machine authenticated. A worker
+    /// has no roles, so it takes this server's word that the user is authorized.
+    private static func head(
+        of client: DaemonShell.ClientExchange, forWorker: Bool
+    ) -> HTTPRequestHead {
         let request = client.request
         var headers = request.head.headers.withoutBearerProtocol
         for name in ownHeaders { headers.remove(name: name) }
+        if forWorker {
+            headers = HTTPHeaders(
+                headers.filter { workerHeaders.contains($0.name.lowercased()) }.map { ($0, $1) })
+        }
         headers.replaceOrAdd(name: "host", value: "podmesh")
         headers.replaceOrAdd(name: "content-length", value: String(request.body.count))
         headers.remove(name: "transfer-encoding")
@@ -73,7 +86,7 @@ struct MachineTunnel {
             headers.replaceOrAdd(name: "connection", value: "close")
         }
         headers.replaceOrAdd(name: "audit-id", value: client.exchange.auditID)
-        ForwardedUser.write(client.user, to: &headers)
+        ForwardedUser.write(forWorker ? .system("apiserver") : client.user, to: &headers)
         return HTTPRequestHead(
             version: .http1_1, method: request.head.method, uri: request.head.uri,
             headers: headers)

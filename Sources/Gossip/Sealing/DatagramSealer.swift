@@ -33,6 +33,7 @@ package struct DatagramSealer: Sendable {
         package let sender: MachineName
         /// Empty for an introduction alone, which is nothing for the core.
         package let payload: [UInt8]
+        package var isFromWorker: Bool = false
     }
 
     private struct OwnKey: Sendable {
@@ -300,7 +301,9 @@ package struct DatagramSealer: Sendable {
             return nil
         }
         counters.opened += 1
-        return Opened(sender: name, payload: Array(plaintext[reader.offset...]))
+        return Opened(
+            sender: name, payload: Array(plaintext[reader.offset...]),
+            isFromWorker: peer.keys[index].certificate.isWorker)
     }
 
     /// The certified name of the sending key, learned from the datagram where it is new.

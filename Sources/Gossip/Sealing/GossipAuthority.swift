@@ -27,14 +27,15 @@ package struct GossipAuthority: Sendable {
 
     /// `serial` starts at 1 and must be above that of every earlier certificate of the name.
     package func certify(
-        name: MachineName, publicKey: [UInt8], serial: UInt64, expiry: WallTime
+        name: MachineName, publicKey: [UInt8], serial: UInt64, expiry: WallTime,
+        isWorker: Bool = false
     ) -> GossipCertificate {
         let blank = GossipCertificate(
             name: name, publicKey: publicKey, serial: serial, expiry: expiry.seconds,
-            signature: [])
+            signature: [], isWorker: isWorker)
         return GossipCertificate(
             name: name, publicKey: publicKey, serial: serial, expiry: expiry.seconds,
-            signature: Sodium.sign(blank.signedBytes, secretKey: secretKey))
+            signature: Sodium.sign(blank.signedBytes, secretKey: secretKey), isWorker: isWorker)
     }
 }
 

@@ -110,6 +110,6 @@ package final class MachineTrust: Sendable {
 
 extension PeerCertificate {
     fileprivate init(_ subject: CertificateSubject) {
-        self.init(issuer: subject.authority, node: subject.machine, serial: subject.serial)
+        self.init(issuer: subject.authority, node: subject.node, serial: subject.serial)
     }
 }

@@ -1,26 +1,19 @@
-import Base
 package import NIOCore
 import NIOSSL
 import NIOTLS
 package import PKI
 
-/// Hangs up when the server's certificate names another machine than the one that was meant.
+/// Hangs up when the server's certificate is revoked, now or later.
 final class PeerIdentityHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
-    private let expected: MachineName
     private let trust: MachineTrust
 
-    init(expected: MachineName, trust: MachineTrust) {
-        self.expected = expected
-        self.trust = trust
-    }
+    init(trust: MachineTrust) { self.trust = trust }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case .handshakeCompleted? = event as? TLSUserEvent {
             let subject = peerSubject(of: context)
-            if subject?.machine != expected
-                || subject.map({ trust.enter($0, on: context.channel) }) != true
-            {
+            if subject.map({ trust.enter($0, on: context.channel) }) != true {
                 context.close(promise: nil)
             }
         }

@@ -1,6 +1,6 @@
 package import Base
 package import NIOCore
-import NIOSSL
+package import NIOSSL
 import PKI
 
 /// The TLS settings of one machine, made from its identity files.
@@ -74,16 +74,33 @@ extension MachineTrust {
     /// How long the other side of a link may take for its TLS handshake.
     package static let handshakeTimeout = TimeAmount.seconds(10)
 
+    /// Fails the handshake with any other node, so that nothing is sent to it.
+    package func verifier(
+        of name: MachineName, admitsWorker: Bool
+    ) -> @Sendable ([NIOSSLCertificate], EventLoopPromise<NIOSSLVerificationResult>) -> Void {
+        { chain, promise in
+            let subject: CertificateSubject? = (try? chain.first?.toDERBytes())
+                .flatMap { CertificateSubject(der: $0) }
+            guard (admitsWorker ? subject?.node : subject?.machine) == name else {
+                return promise.succeed(.failed)
+            }
+            self.verifyPeer(chain, promise)
+        }
+    }
+
     /// Lets a new connection speak to that machine only. One whose handshake is not answered is
     /// closed: nothing is sent on it meanwhile, so it would outlive a machine that hung and was
     /// switched off.
-    package func secure(_ channel: any Channel, to machine: MachineName) throws {
+    package func secure(
+        _ channel: any Channel, to machine: MachineName, admitsWorker: Bool = false
+    ) throws {
         let pipeline = channel.pipeline.syncOperations
         try pipeline.addHandler(
             NIOSSLClientHandler(
-                context: peerClient, serverHostname: nil, customVerificationCallback: verifyPeer))
+                context: peerClient, serverHostname: nil,
+                customVerificationCallback: verifier(of: machine, admitsWorker: admitsWorker)))
         try pipeline.addHandler(HandshakeTimer(Self.handshakeTimeout))
-        try pipeline.addHandler(PeerIdentityHandler(expected: machine, trust: self))
+        try pipeline.addHandler(PeerIdentityHandler(trust: self))
     }
 }
 

@@ -1,3 +1,5 @@
+package import Base
+
 /// CRI `PodSandboxConfig`: what the containers of a Pod share.
 package struct SandboxConfiguration: Sendable, Equatable {
     package var podName: String
@@ -23,6 +25,8 @@ package struct SandboxConfiguration: Sendable, Equatable {
     package var security = SecurityContext()
     /// The handler of the RuntimeClass; empty for the default.
     package var runtimeHandler = ""
+    /// The Pod gets this address if it is free.
+    package var preferredAddress: IPv4Address?
 
     package init(podName: String, podNamespace: String, podUID: String, attempt: UInt32) {
         self.podName = podName

@@ -1,5 +1,5 @@
-import JSON
-import Objects
+package import JSON
+package import Objects
 
 /// The documents, Services and tokens without which a Pod cannot be set up.
 struct PodNeeds: Sendable, Equatable {
@@ -85,5 +85,32 @@ struct PodNeeds: Sendable, Equatable {
             audience: source["audience"]?.string ?? "",
             expirationSeconds: source["expirationSeconds"]?.integer ?? 3_600,
             podName: pod.name, podUID: pod.uid)
+    }
+}
+
+extension Pod {
+    /// The objects that a kubelet reads for the Pod, whether they exist or not. A mirror Pod has
+    /// none.
+    package func neededObjects(reading read: (ObjectKey) -> JSON?) -> [ObjectKey] {
+        guard mirroredUID == nil else { return [] }
+        var sources: PodSources = PodSources(documents: [:], services: [:])
+        while true {
+            let keys: [ObjectKey] = PodNeeds(self, sources).documents
+            let unread: [ObjectKey] = keys.filter {
+                [.persistentVolumeClaims, .persistentVolumes].contains($0.resource)
+                    && sources.documents[$0] == nil
+            }
+            guard !unread.isEmpty else { return keys }
+            for key in unread {
+                let object: JSON? = read(key)
+                // Anyone's PVC may name any volume, and must not get that volume's Secrets.
+                let owner: JSON? = object?["spec"]?["claimRef"]
+                let claim: ObjectKey = ObjectKey(
+                    .persistentVolumeClaims, namespace: owner?["namespace"]?.string ?? "",
+                    name: owner?["name"]?.string ?? "")
+                let isUsable: Bool = key.resource != .persistentVolumes || keys.contains(claim)
+                sources.documents[key] = .some(isUsable ? object : .none)
+            }
+        }
     }
 }

@@ -39,17 +39,9 @@ struct VolumeReclaimer: Sendable {
 
     /// Made on this machine, released, and not to be kept.
     private func isLeft(_ volume: JSON) -> Bool {
-        guard LocalProvisioner.isOwn(volume, in: configuration.localVolumeDirectories),
-            volume["status"]?["phase"]?.string == "Released",
-            volume["spec"]?["persistentVolumeReclaimPolicy"]?.string == "Delete"
-        else { return false }
-        let terms = volume["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?.array ?? []
-        return terms.contains { term in
-            (term["matchExpressions"]?.array ?? []).contains {
-                $0["key"]?.string == "kubernetes.io/hostname"
-                    && $0["values"].strings == [configuration.nodeName]
-            }
-        }
+        LocalProvisioner.isOwn(volume, in: configuration.localVolumeDirectories)
+            && LocalProvisioner.isToBeDeleted(volume)
+            && LocalProvisioner.node(of: volume) == configuration.nodeName
     }
 
     mutating func advance(

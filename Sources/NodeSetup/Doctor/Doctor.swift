@@ -45,7 +45,9 @@ package struct Doctor: Sendable {
         ])
         if includingNode, members != nil {
             await addDaemonProblems(to: &report)
-            await addBackups(to: &report)
+            if !IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker {
+                await addBackups(to: &report)
+            }
             let reason: String? = await NodeReadiness.obstacle(of: configuration)
             let problem: HostProblem? = reason.map {
                 HostProblem("not Ready: \($0)", fix: NodeServices.logHint)

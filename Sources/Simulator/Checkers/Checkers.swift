@@ -37,7 +37,9 @@ struct Checkers {
     ) -> String? {
         detection.noteStep(machine, at: now)
         if let rule = detection.look(machines, at: now) { return rule }
-        if let rule = raft.afterStep(machine, glance, others: { machines }) { return rule }
+        if !machine.isWorker, let rule = raft.afterStep(machine, glance, others: { machines }) {
+            return rule
+        }
         stepsSeen += 1
         let isEarly = stepsSeen < Self.earlySteps
         let pauseOfBounds = isEarly ? Self.stepsBetweenBounds : Self.stepsBetweenBoundsLater

@@ -39,17 +39,19 @@ package struct Convergence {
 
     private var running: [VirtualMachine] { world.machines.filter(\.isRunning) }
 
+    private var servers: [VirtualMachine] { running.filter { !$0.isWorker } }
+
     private var raft: String? {
         guard let number = world.leader, let leader = world.machines[number].core?.raft else {
             return "no leader"
         }
-        for machine in running {
+        for machine in servers {
             guard let other = machine.core?.raft else { continue }
             if other.term != leader.term || other.leader != leader.name {
                 return "\(machine.name) does not follow \(leader.name) in term \(leader.term)"
             }
         }
-        let eligible: Int = running.count { !$0.neverVotes }
+        let eligible: Int = servers.count { !$0.neverVotes }
         let odd = eligible % 2 == 1 ? eligible : eligible - 1
         let wanted = min(world.votersWanted, odd)
         let votes = running.filter { leader.membership.voters.contains($0.name) }.count
@@ -98,8 +100,18 @@ package struct Convergence {
     }
 
     private var stores: String? {
-        guard let first = running.first, let store = first.core?.store else { return "no machine" }
-        for machine in running.dropFirst() {
+        guard let first = servers.first, let store = first.core?.store else { return "no machine" }
+        // A worker hears of entries that do not concern it only now and then.
+        for worker in running where worker.isWorker {
+            guard let view = worker.core?.store.snapshot, worker.core?.feedServer != nil else {
+                return "no server feeds \(worker.name)"
+            }
+            for (key, document) in view.list(.resource(group: "", resource: "pods"))
+            where store.snapshot[key]?.createRevision != document.createRevision {
+                return "\(worker.name) still has \(key)"
+            }
+        }
+        for machine in servers.dropFirst() {
             guard machine.core?.store.appliedIndex == store.appliedIndex else {
                 return "\(machine.name) has not applied what \(first.name) has"
             }
@@ -109,7 +121,7 @@ package struct Convergence {
 
     /// The documents of the leader's Store below a resource.
     func objects(_ resource: Resource) -> [JSON] {
-        guard let number = world.leader ?? running.first?.number,
+        guard let number = world.leader ?? servers.first?.number,
             let snapshot = world.machines[number].core?.inspect({ $0.store.snapshot })
         else { return [] }
         return world.documentsRead.list(resource, in: snapshot)
@@ -223,7 +235,7 @@ package struct Convergence {
     /// The Stores of machines that have applied the same entries are the same, byte by byte.
     func storeDifference() -> String? {
         var known: [UInt64: (name: MachineName, bytes: [UInt8])] = [:]
-        for machine in running {
+        for machine in servers {
             guard let store = machine.core?.store else { continue }
             let bytes = store.encode()
             if let other = known[store.appliedIndex], other.bytes != bytes {

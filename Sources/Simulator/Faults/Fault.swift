@@ -68,8 +68,11 @@ package enum Fault: Sendable, Hashable {
     case rotate
     /// The process of some container ends.
     case endContainer(exitCode: Int32)
+    /// An intruder uses a worker's keys.
+    case lie(Int, for: Span)
 
     // The ends of the above.
+    case lieAgain(Int)
     case boot(Int)
     case startDaemon(Int, life: Int)
     case resume(Int)

@@ -252,7 +252,7 @@ package struct MeshSimulation: Sendable {
                 notice(member, previous: previous, by: index)
             case .assignmentChanged: rowsTaken += 1
             case .publishRefused, .tagsRefused, .malformed, .memberForgotten, .nameConflict,
-                .left, .mark:
+                .left, .mark, .unknownRows:
                 break
             }
         }

@@ -34,7 +34,7 @@ struct PreparedCluster {
         random = Random(seed: world.random.next())
         configuration = world.configuration(of: world.machines[0])
         api = APICore(configuration: configuration.api, random: Random(seed: random.next()))
-        _ = commit([], World.firstDocuments(of: world.machines.map(\.name)))
+        _ = commit([], world.firstDocuments(of: world.machines.map(\.name)))
         // Nodes register, get their Pod addresses, and then report Ready.
         for _ in 0..<2 {
             runKubelets()
@@ -145,7 +145,8 @@ struct PreparedCluster {
             let result = node.runtime.perform(request, at: Self.wall, world.plan.runtime, &random)
             return [.finished(ticket, result)]
         case .write(let ticket, let write):
-            let (result, changes) = perform(write, by: .machine(node.name.text))
+            let worker: WorkerProfile? = node.isWorker ? WorkerProfile(address: node.address) : nil
+            let (result, changes) = perform(write, by: .machine(node.name.text), worker: worker)
             let news: [KubeletInput] = changes.compactMap { Self.key($0.key) }
                 .filter { $0.resource == .nodes }.map { .nodeChanged(object($0)) }
             return news + [.written(ticket, result)]
@@ -166,10 +167,11 @@ struct PreparedCluster {
     // MARK: The Store
 
     private mutating func perform(
-        _ write: ObjectWrite, by user: UserInfo
+        _ write: ObjectWrite, by user: UserInfo, worker: WorkerProfile? = nil
     ) -> (result: WriteResult, changes: [Change]) {
         if case .create(.events, let event) = write { return (.success(event), []) }
-        switch api.handle(write, by: user, snapshot: store.snapshot, at: Self.wall) {
+        switch api.handle(write, by: user, worker: worker, snapshot: store.snapshot, at: Self.wall)
+        {
         case .done(let result): return (result, [])
         case .commit(let proposal):
             let changes: [Change] = commit(proposal.preconditions, proposal.operations)

@@ -13,7 +13,7 @@ package final class ScaleTrial {
     package struct Load: Sendable {
         package let leader: NodeUsage
         package let leaderLink: LinkTraffic
-        /// The mean of the other nodes that run.
+        /// The mean of the other nodes that run; of the workers, if there are any.
         package let bytesToEachNode: Int
     }
 
@@ -39,12 +39,16 @@ package final class ScaleTrial {
 
     /// Starts a cluster in which all Pods run.
     ///
+    /// - Parameter workers: how many of the nodes are workers.
     /// - Parameter cpuTime: the CPU time of this thread, by which the voters are measured.
     package init(
-        seed: UInt64, nodes: Int, deployments: Int, bitsPerSecond: Int = 1_000_000_000,
-        cpuTime: @escaping () -> Span, tell: (String) -> Void = { _ in }
+        seed: UInt64, nodes: Int, workers: Int = 0, deployments: Int,
+        bitsPerSecond: Int = 1_000_000_000, cpuTime: @escaping () -> Span,
+        tell: (String) -> Void = { _ in }
     ) throws(SimulationFailure) {
-        world = World(seed: seed, machines: nodes, names: "node", isTraceKept: false)
+        world = World(
+            seed: seed, machines: nodes - workers, workers: workers, names: "node",
+            isTraceKept: false)
         var prepared: PreparedCluster = PreparedCluster(world)
         let objects: [(Resource, JSON)] = (0..<deployments).flatMap(Self.application)
         func create(_ resource: Resource) throws(SimulationFailure) {
@@ -99,7 +103,7 @@ package final class ScaleTrial {
         return try load()
     }
 
-    /// Cuts the power of the leader, or of a learner, and runs for that span at least.
+    /// Cuts the power of the leader, or of a node without a vote, and runs for at least that span.
     package func kill(
         leader isLeader: Bool, observing span: Span = .zero
     ) throws(SimulationFailure) -> Repair {
@@ -141,7 +145,9 @@ package final class ScaleTrial {
             throw SimulationFailure(.liveness, world.violation ?? "no first voter leads")
         }
         let traffic: [LinkTraffic] = world.traffic
-        let others: [Int] = world.running.filter { $0 != leader.number }
+        let others: [Int] = world.running.filter {
+            $0 != leader.number && (world.machines[$0].isWorker || world.workers.isEmpty)
+        }
         return Load(
             leader: usage, leaderLink: traffic[leader.number],
             bytesToEachNode: others.reduce(0) { $0 + traffic[$1].bytesReceived } / others.count)

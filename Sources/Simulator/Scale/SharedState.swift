@@ -103,11 +103,13 @@ extension World {
     /// - Parameter lastIndex: the end of the leader's log at the previous look.
     private func startObstacle(leader: RaftCore, lastIndex: UInt64?) -> String? {
         let members: Int = leader.membership.members.count
-        guard members == machines.count else { return "Raft has \(members) members" }
+        guard members == machines.count - workers.count else {
+            return "Raft has \(members) members"
+        }
         guard leader.lastIndex == lastIndex else { return "the log grows: \(leader.lastIndex)" }
         let behind: VirtualMachine? = machines.first { node in
             node.core?.inspect {
-                $0.gossip.liveCount == members && $0.raft.commitIndex == lastIndex
+                $0.gossip.liveCount == machines.count && $0.store.appliedIndex == lastIndex
             } != true
         }
         return behind.map { "\($0.name) lacks members or entries" }

@@ -14,7 +14,8 @@ import Store
 enum TraceDigest {
     static func input(_ input: DaemonInput, _ digest: inout Digest) {
         switch input {
-        case .datagram(_, _, let payload), .state(_, let payload):
+        case .datagram(_, _, let payload), .state(_, let payload), .workerGossip(_, _, let payload),
+            .feed(_, _, let payload):
             digest.mix(UInt64(payload.count))
         case .raft(let sender, _): digest.mix(sender.text)
         case .request(let ticket, let request), .evaluated(let ticket, let request, _):
@@ -30,7 +31,8 @@ enum TraceDigest {
         case .wake, .start, .snapshotSaved, .snapshotFailed, .snapshotWritten,
             .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable,
             .persistFailed, .call, .cancelled, .bootstrap, .kubelet, .usage, .signed,
-            .webhookAnswered, .extensionAnswered, .subnets, .secondaryAddresses, .leave:
+            .webhookAnswered, .extensionAnswered, .subnets, .secondaryAddresses, .leave,
+            .signedForWorker, .certify, .viewSaved:
             break
         }
     }
@@ -45,7 +47,7 @@ enum TraceDigest {
         case .memberChanged(let member):
             digest.mix(member.name.text)
             digest.mix(UInt64(member.status.rawValue))
-        case .sendRaft(let name, _, _, _): digest.mix(name.text)
+        case .sendRaft(let name, _, _, _), .sendFeed(let name, _, _): digest.mix(name.text)
         case .persist(let persist): digest.mix(persist.persistence.sequence)
         case .saveSnapshot(let metadata, _): digest.mix(metadata.index)
         case .writeSnapshot(_, _, let offset, let bytes):
@@ -89,7 +91,9 @@ enum TraceDigest {
             digest.mix(ticket.number)
             digest.mix(error?.message ?? "")
         case .renewCertificates(let reason): digest.mix(reason.rawValue)
-        case .left, .podsEnded, .zoneChanged, .trustChanged, .measureUsage: digest.mix(1)
+        case .left, .podsEnded, .zoneChanged, .trustChanged, .measureUsage, .signForWorker,
+            .certified, .saveView, .recalled:
+            digest.mix(1)
         }
     }
 

@@ -28,6 +28,14 @@ enum TraceText {
         case .start(let seeds): "start, seeds \(seeds.map(\.name.text))"
         case .state(let from, let payload): "state of \(from), \(payload.count) B"
         case .raft(let from, let message): "raft of \(from): \(words(message))"
+        case .workerGossip(let from, _, let payload): "gossip of \(from), \(payload.count) B"
+        case .feed(let from, true, let frame):
+            "feed of \(from): \(words(try? FeedCodec.decodeWorkerMessage(frame)))"
+        case .feed(let from, false, let frame):
+            "feed of \(from): \(words(try? FeedCodec.decodeServerMessage(frame)))"
+        case .signedForWorker(let call, _, _): "signed for \(call.worker)"
+        case .certify: "new keys"
+        case .viewSaved(let outcome): "view \(outcome)"
         case .persisted(let persistence): "persisted \(persistence.sequence)"
         case .persistFailed: "the disk refuses writes"
         case .snapshotSaved(let metadata): "snapshot saved \(metadata.index)"
@@ -114,6 +122,11 @@ enum TraceText {
         case .identityAnswered(let ticket, let error):
             "identity \(ticket.number): \(error?.message ?? "done")"
         case .trustChanged: "trust"
+        case .sendFeed(let name, _, let frame): "feed to \(name), \(frame.bytes.count) B"
+        case .signForWorker(let call, _): "sign for \(call.worker)"
+        case .certified: "certified"
+        case .saveView(let view): "save the view of revision \(view.revision.number)"
+        case .recalled: "recalls its Pods"
         case .renewCertificates(let reason): "renew for \(reason.rawValue)"
         case .runtime(let ticket, let request): "runtime \(ticket.number): \(brief(request))"
         case .issuePodToken(let ticket, _): "pod token \(ticket.number)"
@@ -132,10 +145,24 @@ enum TraceText {
         }
     }
 
+    private static func words(_ message: WorkerMessage?) -> String {
+        guard case .request(_, let number, let request) = message else {
+            return message.map { String("\($0)".prefix(80)) } ?? "malformed"
+        }
+        return "request \(number) " + "\(request)".prefix(60)
+    }
+
+    private static func words(_ message: ServerMessage?) -> String {
+        guard case .batch(_, let number, let batch) = message else {
+            return message.map { "\($0)" } ?? "malformed"
+        }
+        return "batch \(number) \(batch.entries.map(\.key)), \(batch.responses.count) responses"
+    }
+
     /// Datagrams and frames show where they arrive; guards are told again several times a second.
     static func isWorthReading(_ effect: DaemonEffect) -> Bool {
         switch effect {
-        case .sendDatagram, .sendState, .sendRaft, .zoneChanged, .guardPods: false
+        case .sendDatagram, .sendState, .sendRaft, .sendFeed, .zoneChanged, .guardPods: false
         default: true
         }
     }

@@ -199,7 +199,7 @@ extension World {
 
     /// Sends to some machine that is on. It may be paused or cut off; then the client gives up.
     private func send(_ request: APIRequest, from client: Int) {
-        let candidates = machines.filter(\.isPowered).map(\.number)
+        let candidates = machines.filter { $0.isPowered && !$0.isWorker }.map(\.number)
             .filter { $0 != avoidedByClients }
         guard !candidates.isEmpty else {
             let turn = workload.turns[client]

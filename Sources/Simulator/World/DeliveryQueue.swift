@@ -22,6 +22,7 @@ enum Delivery {
     /// A whole snapshot became durable; its content is installed when the leader sent it.
     indirect case snapshotSynced(
         machine: Int, boot: Int, RaftSnapshotMetadata, [UInt8], isInstall: Bool)
+    case viewSynced(machine: Int, life: Int, [UInt8])
     indirect case storageKeyWritten(machine: Int, life: Int, StorageKeyWrite)
     indirect case operation(machine: Int, boot: Int, life: Int, Ticket, RuntimeRequest)
     /// The process of a container ends by itself or after TERM.

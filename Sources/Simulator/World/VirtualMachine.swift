@@ -26,6 +26,10 @@ final class VirtualMachine {
     /// Its configuration, which the daemon reads when it starts.
     var neverVotes: Bool = false
     var labels: [String: String] = [:]
+    var isWorker: Bool = false
+    /// On a worker's disk.
+    var savedView: [UInt8]?
+    var lies: WorkerLies = WorkerLies()
     var architecture: String = "amd64"
     var isPowered = false
     var isPaused = false

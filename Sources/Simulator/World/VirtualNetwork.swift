@@ -27,7 +27,7 @@ struct VirtualNetwork {
     private struct Link {
         var number = 0
         /// By ``PeerFrame/Kind``, each of which has a connection of its own.
-        var lastArrivals: InlineArray<3, Instant> = InlineArray(repeating: .zero)
+        var lastArrivals: InlineArray<5, Instant> = InlineArray(repeating: .zero)
         var held: [VirtualFrame] = []
     }
 

@@ -251,7 +251,7 @@ package struct VirtualRuntime: Sendable {
             podUID: wanted.podUID, attempt: wanted.attempt, isReady: true, createdAt: wall,
             labels: wanted.labels, annotations: wanted.annotations)
         if wanted.namespaces.network == .pod {
-            guard let address = nextAddress() else {
+            guard let address = wanted.preferredAddress?.description ?? nextAddress() else {
                 return .failure(RuntimeError(.other, "failed to set up network: no address"))
             }
             sandbox.addresses = [address]

@@ -11,7 +11,7 @@ extension World {
     /// Does what a core wants; a new effect does not compile until it is handled here.
     func perform(_ effect: DaemonEffect, of machine: VirtualMachine) {
         trace.effect(effect, machine, at: now)
-        let (number, life, boot) = (machine.number, machine.life, machine.boot)
+        let (number, life) = (machine.number, machine.life)
         switch effect {
         case .sendDatagram(let name, let address, let payload):
             send(datagram: payload, from: machine, to: peer(name, at: address.ip))
@@ -28,12 +28,12 @@ extension World {
             onIdentityAnswered(ticket, error, on: machine)
         case .trustChanged: updateTrust(of: machine)
         case .renewCertificates: renewCertificates(of: machine)
-        case .persist(let persist):
-            let records = sharing == nil ? persist.records.map { $0.encoded() } : []
-            for record in records { trace.bytes(record) }
-            if machine.disk.persist(persist, records: records) {
-                queue.add(.synced(machine: number, boot: boot), at: now + syncTime(machine))
-            }
+        case .sendFeed(let name, let address, let frame):
+            send(feed: frame, from: machine, to: peer(name, at: address.ip))
+        case .signForWorker(let call, let signing): sign(signing, for: call, on: machine)
+        case .certified(let result): if case .success = result { rotateStorageKey(of: number) }
+        case .saveView(let view): save(view, on: machine)
+        case .persist(let persist): write(persist, on: machine)
         case .saveSnapshot(let metadata, let store):
             save(metadata, store.encode(), machine, isInstall: false)
         case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
@@ -73,7 +73,7 @@ extension World {
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
         case .podFenced: disturbances.fencedPods += 1
-        case .setRoutes, .setProxyRules, .zoneChanged, .guardMounts: break
+        case .setRoutes, .setProxyRules, .zoneChanged, .guardMounts, .recalled: break
         case .announceAddresses(let addresses): machine.announced = addresses
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1
@@ -169,21 +169,34 @@ extension World {
     /// What a shell does with fresh keys, without keys.
     /// Datagrams are not sealed here, so what counts is the record of the renewal.
     private func renewCertificates(of machine: VirtualMachine) {
-        guard let issuing = machine.core?.identities.keyring?.issuing else { return }
-        let wall = machine.clock.wall(at: now)
-        let serial = machine.core?.identities.nextSerial(of: machine.name, at: wall) ?? 1
-        var certified = MachineRecord.Certified(
-            serial: serial, authority: issuing.id, issuedAt: wall,
-            expiry: wall + IdentityBook.certificateLifetime)
+        guard var certified = nextCertification(of: machine.name, by: machine) else { return }
         certified.previousSerial = machine.certificateSerial
-        let ticket = Ticket(serial)
+        let input: DaemonInput =
+            machine.isWorker
+            ? .certify(.init(tlsPEM: "", gossip: [], serial: machine.certificateSerial))
+            : .identity(Ticket(certified.serial), .renew(certified))
         queue.add(
-            .input(
-                machine: machine.number, life: machine.life,
-                .identity(ticket, .renew(certified))), at: now + .milliseconds(2))
+            .input(machine: machine.number, life: machine.life, input), at: now + .milliseconds(2))
+    }
+
+    func nextCertification(
+        of name: MachineName, by machine: VirtualMachine
+    ) -> MachineRecord.Certified? {
+        guard let issuing = machine.core?.identities.keyring?.issuing else { return nil }
+        let wall = machine.clock.wall(at: now)
+        return MachineRecord.Certified(
+            serial: machine.core?.identities.nextSerial(of: name, at: wall) ?? 1,
+            authority: issuing.id, issuedAt: wall, expiry: wall + IdentityBook.certificateLifetime)
     }
 
     // MARK: The disk
+
+    private func write(_ persist: RaftPersist, on machine: VirtualMachine) {
+        let records = sharing == nil ? persist.records.map { $0.encoded() } : []
+        for record in records { trace.bytes(record) }
+        guard machine.disk.persist(persist, records: records) else { return }
+        queue.add(.synced(machine: machine.number, boot: machine.boot), at: now + syncTime(machine))
+    }
 
     func syncTime(_ machine: VirtualMachine) -> Span {
         let time = machine.random.span(from: plan.disk.syncMin, to: plan.disk.syncMax)

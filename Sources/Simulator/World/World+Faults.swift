@@ -209,6 +209,8 @@ extension World {
         case .endGoodbye(let number, let life):
             if machines[number].life == life { finishGoodbye(machines[number]) }
         case .operate(let task): ask(for: task)
+        case .lie(let number, let span): lie(number, for: span)
+        case .lieAgain(let number): lieAgain(number)
         case .calm: calm()
         default: return
         }

@@ -18,14 +18,19 @@ extension World {
 
     /// What the cluster's first machine brings into the Store. All machines of the world are
     /// invited at once, in place of tokens.
-    static func firstDocuments(of names: [MachineName]) -> [Operation] {
+    func firstDocuments(of names: [MachineName]) -> [Operation] {
         let wall = VirtualClock.epoch
         let certified = MachineRecord.Certified(
-            serial: 1, authority: firstAuthority, issuedAt: wall,
+            serial: 1, authority: Self.firstAuthority, issuedAt: wall,
             expiry: wall + IdentityBook.certificateLifetime)
-        let authority = authority(firstAuthority, of: names, at: wall)
+        var records = names.map { MachineRecord(name: $0, certified: certified, vaultKey: [1]) }
+        for number in workers {
+            records[number].worker = WorkerProfile(
+                address: machines[number].address, labels: machines[number].labels)
+        }
+        let servers: [MachineName] = records.filter { $0.worker == nil }.map(\.name)
+        let authority = Self.authority(Self.firstAuthority, of: servers, at: wall)
         let keyring = Keyring(clusterID: "simulated", first: authority)
-        let records = names.map { MachineRecord(name: $0, certified: certified, vaultKey: [1]) }
         return [
             .put(
                 Key(group: "podmesh.io", resource: "authorities", name: "cluster"),
@@ -67,7 +72,9 @@ extension World {
         schedule(.operate(task), after: Self.operatorPause)
         // Nobody stops to wait for what has not begun.
         if task == .hurry, rotationsWanted > 0 { return }
-        let candidates = running.filter { IdentityTask.remove($0) != task }
+        let candidates = running.filter {
+            IdentityTask.remove($0) != task && !machines[$0].isWorker
+        }
         guard !candidates.isEmpty else { return }
         let machine = machines[candidates[random.below(candidates.count)]]
         guard let request = request(for: task, on: machine) else { return }
@@ -95,7 +102,7 @@ extension World {
         case .remove(let number): return .remove(machines[number].name, evenIfAlive: true)
         case .rotate:
             let id = String(random.next() >> 32 | 1 << 31, radix: 16)
-            let names = book.names.filter { !book.isRemoved($0) }
+            let names = book.servers.map(\.name)
             return .rotate(
                 Self.authority(id, of: names, at: machine.clock.wall(at: now)),
                 keepOld: .seconds(Int64(1 + random.below(10))))

@@ -44,6 +44,7 @@ extension World {
         if let rule = checkers.refusals.note(message, of: node.name, at: now) { fail(rule) }
         if case .preVoteRequest = message { disturbances.preVoteRequests += 1 }
         guard let peer else { return }
+        if peer.isWorker { fail("\(node.name) has sent a Raft message to the worker \(peer.name)") }
         guard compresses, case .append(let append) = message else {
             let bytes: [UInt8] = RaftCodec.encode(message)
             trace.bytes(bytes)
@@ -100,8 +101,14 @@ extension World {
             acceptsFrame(from: machines[from], link: link, at: machines[to])
         else { return }
         let (sender, bytes): (MachineName, [UInt8]) = (machines[from].name, frame.content.bytes)
-        guard frame.content.kind != .state else {
-            return give(.state(from: sender, payload: bytes), to: machines[to])
+        let isWorker: Bool = machines[from].isWorker
+        switch frame.content.kind {
+        case .state where isWorker:
+            return give(.workerGossip(from: sender, address: nil, payload: bytes), to: machines[to])
+        case .state: return give(.state(from: sender, payload: bytes), to: machines[to])
+        case .feed, .lease:
+            return give(.feed(from: sender, isWorker: isWorker, frame: bytes), to: machines[to])
+        case .log, .entries: break
         }
         if let (connection, sequence) = frame.place {
             guard sequence == connection.receivedCount else {

@@ -34,11 +34,13 @@ extension World {
         machine.armedAt = nil
         machine.wallToldAt = nil
         do {
-            let (restored, store) = try sharing?.start ?? machine.disk.restore()
+            let (restored, store) =
+                try (machine.isWorker ? nil : sharing?.start) ?? machine.disk.restore()
+            let saved: SavedView? = try machine.savedView.map(SavedView.init(decoding:))
             machine.core = DaemonCore(
                 configuration: configuration(of: machine), restored: restored, store: store,
-                random: Random(seed: machine.random.next()), now: machine.clock.local(at: now),
-                wallTime: machine.clock.wall(at: now))
+                saved: saved ?? SavedView(), random: Random(seed: machine.random.next()),
+                now: machine.clock.local(at: now), wallTime: machine.clock.wall(at: now))
             machine.isUp = true
         } catch {
             return refuse(machine, error)
@@ -146,7 +148,7 @@ extension World {
     func configuration(of machine: VirtualMachine) -> DaemonConfiguration {
         var kubelet = KubeletConfiguration(
             nodeName: machine.name.text, addresses: [machine.address])
-        kubelet.nodeLabels = machine.labels
+        kubelet.nodeLabels = machine.isWorker ? [:] : machine.labels
         kubelet.clusterDNS = [machine.address]
         kubelet.acceptsPresentImages = true
         kubelet.podLogRoot = VirtualRuntime.podLogRoot
@@ -181,6 +183,7 @@ extension World {
                 clusterCIDR: pods, serviceCIDR: Self.services),
             clusterDomain: "cluster.local")
         daemon.neverVotes = machine.neverVotes
+        daemon.isWorker = machine.isWorker
         // The Stores of these clusters are small, and new controllers shall take several steps.
         if sharing == nil {
             daemon.limits.controlLoadMax = 16
@@ -215,6 +218,6 @@ extension World {
         cpuMilli: 4_000, memoryBytes: 8 << 30, ephemeralStorageBytes: 50 << 30)
 
     private var firstDocuments: [Operation] {
-        Self.firstDocuments(of: (0..<machinesMax).map(machineName))
+        firstDocuments(of: (0..<machinesMax).map(machineName))
     }
 }

@@ -60,8 +60,9 @@ package final class World {
     private var outbox = Outbox<DaemonEffect>()
 
     /// - Parameter plan: its knobs hold from the start; its faults are scheduled by the caller.
+    /// - Parameter workers: how many machines there are besides, as workers.
     package init(
-        seed: UInt64, machines count: Int, plan: FaultPlan = FaultPlan(),
+        seed: UInt64, machines count: Int, workers: Int = 0, plan: FaultPlan = FaultPlan(),
         names prefix: String = "machine", isTraceKept: Bool = true
     ) {
         self.prefix = prefix
@@ -69,12 +70,12 @@ package final class World {
         self.plan = plan
         trace = Trace(isKept: isTraceKept)
         random = Random(seed: seed)
-        machinesMax = count + Self.newcomersMax
+        machinesMax = count + workers + Self.newcomersMax
         network = VirtualNetwork(machinesMax: machinesMax, random: Random(seed: random.next()))
         workload = Workload(random: Random(seed: random.next()))
         network.knobs = plan.network
         if let bandwidth = plan.network.bitsPerSecond { limitBandwidth(bitsPerSecond: bandwidth) }
-        for _ in 0..<count { addMachine() }
+        for number in 0..<count + workers { addMachine()?.isWorker = number >= count }
     }
 
     /// Brings a machine that never ran, if there is room for it; nil when there is not.
@@ -173,7 +174,9 @@ package final class World {
             guard acceptsDatagram(from: sender, at: machines[to]) else { return }
             let address = PeerAddress(ip: sender.address, port: Self.meshPort)
             give(
-                .datagram(from: sender.name, address: address, payload: payload),
+                sender.isWorker
+                    ? .workerGossip(from: sender.name, address: address, payload: payload)
+                    : .datagram(from: sender.name, address: address, payload: payload),
                 to: machines[to])
         case .frame(let from, let to, let link, let frame): deliver(frame, from, to, link)
         case .switching(let event): networkSwitch?.handle(event, &network, at: now, into: &queue)
@@ -184,6 +187,8 @@ package final class World {
             let answer = machine.disk.finish(metadata, bytes, isInstall: isInstall)
             if case .snapshotInstalled = answer { coverage.note(.snapshotInstall) }
             give(answer, to: machine)
+        case .viewSynced(let number, let life, let bytes):
+            if machines[number].life == life { finishSaving(bytes, on: machines[number]) }
         case .storageKeyWritten(let number, let life, let write):
             if machines[number].life == life { finish(write, on: machines[number]) }
         case .operation(let number, let boot, let life, let ticket, let request):
@@ -247,8 +252,10 @@ package final class World {
         }
         // Before its effects: a machine that dies between two of them has told of changes already.
         guard let glance = machine.core?.glance() else { return }
-        noteChanges(of: machine, at: glance.revision)
-        sharing?.shareStore(of: machine, at: glance.appliedIndex)
+        if !machine.isWorker {
+            noteChanges(of: machine, at: glance.revision)
+            sharing?.shareStore(of: machine, at: glance.appliedIndex)
+        }
         perform(of: machine)
         guard machine.isUp else { return }
         arm(machine)
@@ -316,7 +323,7 @@ extension Delivery {
         case .wake(let machine, _), .input(let machine, _, _), .datagram(_, let machine, _),
             .frame(_, let machine, _, _), .synced(let machine, _),
             .snapshotSynced(let machine, _, _, _, _), .operation(let machine, _, _, _, _),
-            .containerEnds(let machine, _, _, _):
+            .containerEnds(let machine, _, _, _), .viewSynced(let machine, _, _):
             machine
         case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes,
             .storageKeyWritten, .front, .switching:

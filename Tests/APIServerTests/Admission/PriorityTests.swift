@@ -52,7 +52,7 @@ struct PriorityTests {
         mirror[path: ["metadata", "annotations"]] = ["kubernetes.io/config.mirror": "h"]
         // A controller copies the annotation from a tenant's template.
         #expect(throws: StatusError.self) { try harness.write(.create(.pods, mirror)).get() }
-        let made = try harness.write(.create(.pods, mirror), as: .machine("n")).get()
+        let made = try harness.mirror(mirror)
         #expect(made["spec"]?["priority"] == 2_000_001_000)
     }
 

@@ -37,7 +37,7 @@ struct RuntimeClassTests {
         mirror[path: ["metadata", "namespace"]] = "default"
         mirror[path: ["metadata", "annotations"]] = ["kubernetes.io/config.mirror": "h"]
         try harness.expect(.post, pods, mirror, code: 403)
-        _ = try harness.write(.create(.pods, mirror), as: .machine("n")).get()
+        _ = try harness.mirror(mirror)
     }
 
     @Test("A class gives its Pods their overhead and the Nodes that have it")

@@ -1,0 +1,116 @@
+package import APIServer
+import Base
+import Gossip
+import JSON
+import Kubelet
+import Objects
+import Raft
+import Store
+
+/// What a server does for workers: connects ``FeedServer`` to the API and the identities.
+extension DaemonCore {
+    mutating func withFeeds(
+        at now: Instant, into out: inout Outbox<DaemonEffect>,
+        _ body: (inout FeedServer, StoreCore, inout [FeedServer.Effect]) -> Void
+    ) {
+        var effects: [FeedServer.Effect] = []
+        body(&feeds, store, &effects)
+        for effect in effects {
+            switch effect {
+            case .send(let name, let message): send(FeedCodec.encode(message), to: name, into: &out)
+            case .feeding(let names): stepGossip(.feed(names), at: now)
+            case .synchronize(let call): awaitReadIndex(for: .workerRead(call), at: now)
+            case .serve(let call, let request): serve(call, request, at: now, into: &out)
+            }
+        }
+    }
+
+    func send(_ frame: PeerFrame, to name: MachineName, into out: inout Outbox<DaemonEffect>) {
+        guard let address = raftAddress(of: name) else { return }
+        out.append(.sendFeed(to: name, address: address, frame))
+    }
+
+    mutating func onFrame(
+        _ frame: [UInt8], ofWorker name: MachineName, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
+    ) {
+        guard worker == nil, feeds.accepts(bytes: frame.count, from: name, at: now),
+            let message = try? FeedCodec.decodeWorkerMessage(frame)
+        else { return out.append(.mark("frame of a worker rejected")) }
+        if case .lease(let lease) = message { return stepRaft(.fromWorker(name, lease), at: now) }
+        let isInContact: Bool =
+            raft.contact.map { $0 > now + configuration.raft.electionTimeoutMax * -1 } ?? false
+        withFeeds(at: now, into: &out) {
+            $0.receive(message, from: name, isInContact: isInContact, at: now, into: &$2)
+        }
+    }
+
+    private mutating func serve(
+        _ call: WorkerCall, _ request: WorkerRequest, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
+    ) {
+        guard pending.count < configuration.limits.pendingMax else {
+            return feeds.respond(to: call, .failure(FeedServer.throttled))
+        }
+        switch request {
+        case .write(.create(.pods, _))
+        where feeds.mirrorCount(of: call.worker) >= configuration.limits.workerMirrorPodsMax:
+            let limit: Int = configuration.limits.workerMirrorPodsMax
+            let error: StatusError = StatusError(
+                .forbidden, "a worker has at most \(limit) mirror Pods")
+            feeds.respond(to: call, .failure(error))
+        case .write(let write): accept(.workerWrite(call, write), at: now, into: &out)
+        case .barrier: awaitReadIndex(for: .workerRead(call), at: now)
+        case .token(let request):
+            switch tokenIssue(for: request, of: call.worker) {
+            case .success(let issue): out.append(.signForWorker(call, .token(issue)))
+            case .failure(let error): feeds.respond(to: call, .failure(error))
+            }
+        case .certify(let keys): out.append(.signForWorker(call, .certificates(keys)))
+        case .acknowledge(let generation):
+            accept(.identity(nil, .ofWorker(call, .acknowledge(generation))), at: now, into: &out)
+        case .leave: accept(.identity(nil, .ofWorker(call, .leave)), at: now, into: &out)
+        }
+    }
+
+    /// Certificates are handed out only when the cluster has recorded them, so that they can be
+    /// revoked.
+    mutating func onSigned(
+        for call: WorkerCall, _ result: WorkerResult, _ certified: MachineRecord.Certified?,
+        at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        guard let certified, case .success(let response) = result else {
+            return feeds.respond(to: call, result)
+        }
+        accept(.identity(nil, .ofWorker(call, .renew(certified), response)), at: now, into: &out)
+    }
+
+    mutating func onUnknownRows(
+        _ keys: [AssignmentKey], ofWorker name: MachineName, at now: Instant
+    ) {
+        guard api.hasBeenCurrent else { return }
+        let snapshot: Snapshot = store.snapshot
+        let tombstones: [AssignmentEntry] = keys.filter { !snapshot.hasRow($0) }.map {
+            AssignmentEntry(key: $0, revision: snapshot.revision.number, value: .tombstone)
+        }
+        stepGossip(.tell(name, tombstones), at: now)
+    }
+
+    /// Without what a worker says of other nodes' Pods, which would mislead the autoscalers.
+    package func vetted(_ report: UsageReport, of node: String) -> UsageReport {
+        guard MachineName(node).flatMap({ identities.records[$0]?.worker }) != nil else {
+            return report
+        }
+        let pods: [Document] = (feeds.shared?.owned[node] ?? []).compactMap { store.snapshot[$0] }
+        var report: UsageReport = report
+        let uids: Set<String> = Set(pods.compactMap(Self.object).map { Pod($0).uid })
+        report.pods = report.pods.filter { uids.contains($0.key) }
+        return report
+    }
+}
+
+/// What a server's shell signs for a worker.
+package enum WorkerSigning: Sendable {
+    case token(TokenIssue)
+    case certificates(WorkerRequest.PublicKeys)
+}

@@ -1,0 +1,176 @@
+import Base
+import Gossip
+import Objects
+import Raft
+import Store
+
+/// A worker's side of its feed (``WorkerMessage``): it chooses a server, leaves one that is
+/// suspected or silent, and carries the worker's requests.
+struct FeedClient: Sendable {
+    enum Effect {
+        case send(MachineName, WorkerMessage)
+        /// One consistent change of the view.
+        case apply([FeedBatch.Entry], FeedBatch.Position)
+        case respond(Ticket, WorkerResult)
+        /// The server pushes gossip from now on; what the worker has missed must be fetched.
+        case connected
+    }
+
+    private struct Session: Sendable {
+        let server: MachineName
+        let number: UInt64
+        var heardAt: Instant
+        var nextPollAt: Instant = .distantFuture
+        var batchCount: UInt64 = 0
+        var polledCount: UInt64 = 0
+        var requestCount: UInt64 = 0
+        var entries: [FeedBatch.Entry] = []
+        var tickets: [UInt64: Ticket] = [:]
+        var isStreaming: Bool = false
+    }
+
+    private var session: Session?
+    /// Those that gossip takes for alive, sorted.
+    private var servers: [MachineName] = []
+    /// The server of the last session, which is tried last.
+    private var former: MachineName?
+    private var nextAttemptAt: Instant = .zero
+    private var waiting: [(ticket: Ticket, request: WorkerRequest, until: Instant)] = []
+    private var random: Random
+    private let pollPeriod: Span
+    private let requestTimeout: Span
+
+    private static let lost: StatusError = StatusError(
+        .timeout, "no server has responded; the cluster may have no quorum")
+
+    init(_ configuration: DaemonConfiguration, random: Random) {
+        self.random = random
+        pollPeriod = configuration.raft.electionTimeoutMin
+        requestTimeout = configuration.limits.writeTimeout
+    }
+
+    /// Nil while the view is not being kept up to date.
+    var server: MachineName? { session?.isStreaming == true ? session?.server : nil }
+    /// Whether a server has begun to send the view.
+    var isReceiving: Bool { session?.batchCount ?? 0 > 0 }
+
+    /// An election, during which no server responds, takes up to two periods.
+    private var silenceMax: Span { pollPeriod * 4 }
+
+    var deadline: Instant? {
+        let own: Instant? =
+            session.map { min($0.nextPollAt, $0.heardAt + silenceMax) }
+            ?? (servers.isEmpty ? nil : nextAttemptAt)
+        return waiting.first.map { min($0.until, own ?? .distantFuture) } ?? own
+    }
+
+    mutating func note(_ member: GossipMember, into out: inout [Effect]) {
+        guard !member.isWorker || servers.contains(member.name) else { return }
+        servers.removeAll { $0 == member.name }
+        if member.status == .alive, !member.isWorker {
+            servers = (servers + [member.name]).sorted()
+        } else if session?.server == member.name, !servers.isEmpty || !member.isLive {
+            end(into: &out)
+        }
+    }
+
+    mutating func request(
+        _ request: WorkerRequest, _ ticket: Ticket, at now: Instant, into out: inout [Effect]
+    ) {
+        waiting.append((ticket, request, now + requestTimeout))
+        sendRequests(into: &out)
+    }
+
+    /// A new leader renews the lease only when the feed has reached its log.
+    mutating func hurry(at now: Instant) {
+        guard let session, session.isStreaming else { return }
+        self.session?.nextPollAt = min(session.nextPollAt, now + pollPeriod / 8)
+    }
+
+    mutating func wake(at now: Instant, into out: inout [Effect]) {
+        for expired in waiting.prefix(while: { $0.until <= now }) {
+            out.append(.respond(expired.ticket, .failure(Self.lost)))
+        }
+        waiting.removeAll { $0.until <= now }
+        if let session, now - session.heardAt >= silenceMax { end(into: &out) }
+        if let session, session.nextPollAt <= now { poll(at: now, into: &out) }
+        guard session == nil, nextAttemptAt <= now, !servers.isEmpty else { return }
+        let others: [MachineName] = servers.count > 1 ? servers.filter { $0 != former } : servers
+        let fresh: Session = Session(
+            server: others[random.below(others.count)], number: random.next(), heardAt: now)
+        session = fresh
+        nextAttemptAt = now + pollPeriod
+        out.append(.send(fresh.server, .hello(session: fresh.number)))
+    }
+
+    mutating func receive(
+        _ message: ServerMessage, from server: MachineName, _ snapshot: Snapshot, at now: Instant,
+        into out: inout [Effect]
+    ) {
+        guard let current = session, current.server == server else { return }
+        switch message {
+        case .ready(current.number) where current.nextPollAt == .distantFuture:
+            let held: [HeldDocument] = snapshot.list(.everything).map {
+                HeldDocument(key: $0.key, digest: $0.document.digest)
+            }
+            session?.heardAt = now
+            session?.nextPollAt = now + pollPeriod
+            out += [.send(server, .held(session: current.number, held)), .connected]
+        case .batch(current.number, current.batchCount + 1, let batch):
+            take(batch, at: now, into: &out)
+        case .batch(current.number, (current.batchCount + 1)..., _), .reset(current.number):
+            end(into: &out)
+        case .lease, .ready, .batch, .reset: break
+        }
+    }
+
+    private mutating func take(_ batch: FeedBatch, at now: Instant, into out: inout [Effect]) {
+        guard var current = session.take() else { return }
+        current.heardAt = now
+        current.batchCount += 1
+        current.entries += batch.entries
+        if let position = batch.position {
+            out.append(.apply(current.entries, position))
+            (current.entries, current.isStreaming) = ([], true)
+        }
+        for response in batch.responses {
+            guard let ticket = current.tickets.removeValue(forKey: response.number) else {
+                continue
+            }
+            out.append(.respond(ticket, response.result))
+        }
+        session = current
+        // The server sends only so many batches ahead.
+        if current.batchCount >= current.polledCount + 4 { poll(at: now, into: &out) }
+        sendRequests(into: &out)
+    }
+
+    private mutating func poll(at now: Instant, into out: inout [Effect]) {
+        guard let current = session else { return }
+        session?.nextPollAt = now + pollPeriod
+        session?.polledCount = current.batchCount
+        let message: WorkerMessage = .poll(
+            session: current.number, batches: current.batchCount, requests: current.requestCount)
+        out.append(.send(current.server, message))
+    }
+
+    private mutating func sendRequests(into out: inout [Effect]) {
+        guard session?.isStreaming == true, var current = session.take() else { return }
+        for (ticket, request, _) in waiting {
+            current.requestCount += 1
+            current.tickets[current.requestCount] = ticket
+            let message: WorkerMessage = .request(
+                session: current.number, number: current.requestCount, request)
+            out.append(.send(current.server, message))
+        }
+        (waiting, session) = ([], current)
+    }
+
+    private mutating func end(into out: inout [Effect]) {
+        guard let ended = session.take() else { return }
+        former = ended.server
+        for (_, ticket) in ended.tickets.sorted(by: { $0.key < $1.key }) {
+            out.append(.respond(ticket, .failure(Self.lost)))
+        }
+    }
+}

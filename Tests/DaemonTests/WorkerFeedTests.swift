@@ -1,0 +1,218 @@
+import APIServer
+import Base
+import Daemon
+import Gossip
+import JSON
+import Kubelet
+import Objects
+import Raft
+import Store
+import Testing
+
+/// A server, and the test in the part of its worker `edge`.
+@Suite struct WorkerFeedTests {
+    private var server: OneMachine
+    private let edge = Identities.name("edge")
+    private var view: [Key: Document] = [:]
+    private var results: [WorkerResult] = []
+    private var batches: UInt64 = 0
+    private var requests: UInt64 = 0
+    private var incarnation: UInt64 = 0
+    private let base = "/api/v1/namespaces/default"
+
+    init() throws {
+        server = try OneMachine()
+        let identities = try Identities()
+        let own = server.core.configuration.name
+        let keyring = Keyring(clusterID: "test", first: identities.authority("1", for: [own]))
+        let first = MachineRecord(name: own, certified: identities.certified(own), vaultKey: [1])
+        var record = MachineRecord(name: edge, certified: identities.certified(edge), vaultKey: [])
+        record.worker = WorkerProfile(address: "192.0.2.9")
+        server.give(
+            .bootstrap([
+                .put(Keyring.key, keyring.document.bytes),
+                .put(MachineRecord.key(of: own), first.document.bytes),
+                .put(MachineRecord.key(of: edge), record.document.bytes),
+            ]))
+        for _ in 0..<10 { server.wake(after: .milliseconds(20)) }
+        gossip(tags: [:])
+        send(.hello(session: 1))
+        send(.held(session: 1, []))
+    }
+
+    private mutating func gossip(tags: [String: String]) {
+        incarnation += 1
+        let address = PeerAddress(ip: "192.0.2.9", port: 7946)
+        let member = GossipMember(
+            name: edge, address: address, incarnation: incarnation,
+            tags: tags.merging(["api": "6443", "raft": "7947", GossipMember.workerTag: "1"]) { $1 })
+        let payload = GossipCodec.encode(GossipDatagram(.gossip, rumors: [.member(member)]))
+        server.give(.workerGossip(from: edge, address: address, payload: payload))
+    }
+
+    private mutating func send(_ message: WorkerMessage) {
+        server.give(.feed(from: edge, isWorker: true, frame: FeedCodec.encode(message).bytes))
+        for case .batch(_, let number, let batch) in server.feed {
+            for entry in batch.entries { view[entry.key] = entry.document }
+            results += batch.responses.map(\.result)
+            batches = number
+        }
+        server.feed = []
+    }
+
+    private mutating func poll() {
+        for _ in 0..<2 { send(.poll(session: 1, batches: batches, requests: requests)) }
+    }
+
+    private mutating func ask(_ request: WorkerRequest) -> Int {
+        requests += 1
+        send(.request(session: 1, number: requests, request))
+        poll()
+        guard case .failure(let error) = results.last else { return 200 }
+        return error.code
+    }
+
+    /// A Pod that mounts a Secret of its name, or else that volume.
+    private mutating func run(_ name: String, on node: String, _ source: String? = nil) throws
+        -> Pod
+    {
+        server.request(.post, "\(base)/secrets", body: #"{"metadata":{"name":"\#(name)"}}"#)
+        let ticket = server.request(
+            .post, "\(base)/pods",
+            body: """
+                {"metadata":{"name":"\(name)"},"spec":{"nodeName":"\(node)",
+                 "containers":[{"name":"c","image":"i","env":[{"name":"A","value":"private"}],
+                  "volumeMounts":[{"name":"s","mountPath":"/s"}]}],
+                 "volumes":[{"name":"s",\(source ?? #""secret":{"secretName":"\#(name)"}"#)}]}}
+                """)
+        poll()
+        return Pod(try JSON(parsing: try #require(server.responses[ticket]).body))
+    }
+
+    private func names(of resource: String) -> [String] {
+        view.keys.filter { $0.resource == resource }.map(\.name).sorted()
+    }
+
+    @Test mutating func `it has a Secret only while its Pod uses it, and never the CA's keys`()
+        throws
+    {
+        _ = try run("foreign", on: "machine-1")
+        _ = try run("mine", on: "edge")
+        #expect(names(of: "secrets") == ["mine"] && names(of: "pods") == ["mine"])
+        let bytes = try #require(view[Keyring.key]).bytes
+        let keyring = try #require(Keyring(JSON(parsing: bytes)))
+        #expect(keyring.authorities.map(\.vault) == [Vault(ciphertext: [], keys: [:])])
+        server.request(.delete, "\(base)/pods/mine", query: "gracePeriodSeconds=0")
+        poll()
+        #expect(names(of: "secrets").isEmpty && names(of: "pods").isEmpty)
+    }
+
+    @Test mutating func `a name that no object can have does not break the feed`() throws {
+        let name = String(repeating: "x", count: 100_000)
+        _ = try run("odd", on: "edge", #""secret":{"secretName":"\#(name)"}"#)
+        #expect(names(of: "pods") == ["odd"])
+    }
+
+    @Test mutating func `a PVC that names another's volume gets it none of that's Secrets`() throws
+    {
+        _ = try run("foreign", on: "machine-1")
+        let size = #""accessModes":["ReadWriteOnce"],"storageClassName":"""#
+        server.request(
+            .post, "/api/v1/persistentvolumes",
+            body: """
+                {"metadata":{"name":"disk"},"spec":{\(size),"capacity":{"storage":"1Mi"},
+                 "claimRef":{"namespace":"default","name":"owner"},
+                 "csi":{"driver":"example.com","volumeHandle":"1",
+                  "nodeStageSecretRef":{"namespace":"default","name":"foreign"}}}}
+                """)
+        for (claim, secrets) in [("thief", []), ("owner", ["foreign"])] {
+            server.request(
+                .post, "\(base)/persistentvolumeclaims",
+                body: """
+                    {"metadata":{"name":"\(claim)"},"spec":{\(size),"volumeName":"disk",
+                     "resources":{"requests":{"storage":"1Mi"}}}}
+                    """)
+            _ = try run(claim, on: "edge", #""persistentVolumeClaim":{"claimName":"\#(claim)"}"#)
+            #expect(names(of: "secrets") == secrets)
+        }
+    }
+
+    @Test mutating func `claiming to hold a Secret gets it nothing`() throws {
+        _ = try run("foreign", on: "machine-1")
+        let key = Key(ObjectKey(.secrets, namespace: "default", name: "foreign"))
+        send(.hello(session: 1))
+        send(.held(session: 1, [HeldDocument(key: key, digest: 0)]))
+        #expect(batches == 1 && view[key] == nil)
+    }
+
+    @Test mutating func `NetworkPolicies add other Pods' addresses, and nothing of their spec`()
+        throws
+    {
+        _ = try run("foreign", on: "machine-2")
+        let status = #"{"metadata":{"name":"foreign"},"status":{"podIP":"10.244.1.2"}}"#
+        server.request(.put, "\(base)/pods/foreign/status", body: status)
+        let policies = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
+        server.request(
+            .post, policies, body: #"{"metadata":{"name":"a"},"spec":{"podSelector":{}}}"#)
+        server.wake(after: .milliseconds(1))
+        poll()
+        let pod = try #require(view.first { $0.key.resource == "pods" })
+        let text = String(decoding: pod.value.bytes, as: UTF8.self)
+        #expect(text.contains("10.244.1.2") && !text.contains("private"))
+        server.request(.delete, "\(policies)/a")
+        server.wake(after: .milliseconds(1))
+        poll()
+        #expect(names(of: "pods").isEmpty)
+    }
+
+    @Test mutating func `it gets no token for another node's Pod`() throws {
+        let pod = try run("foreign", on: "machine-1")
+        for account in ["default", "../../kube-system/serviceaccounts/default"] {
+            let request = TokenRequest(
+                namespace: "default", serviceAccount: account, audience: "",
+                expirationSeconds: 3_600, podName: pod.name, podUID: pod.uid)
+            #expect(ask(.token(request)) >= 400)
+        }
+        #expect(results.count == 2)
+    }
+
+    @Test mutating func `a flood is throttled, and served again later`() {
+        let codes = (0..<DaemonLimits().workerBurst + 10).map { _ in ask(.barrier) }
+        #expect(codes.first == 200 && codes.last == 429)
+        server.wake(after: .milliseconds(100))
+        #expect(ask(.barrier) == 200)
+    }
+
+    @Test mutating func `its tags get it neither a vote nor the virtual address`() {
+        for _ in 0..<20 {
+            gossip(tags: ["vip": "99", "lease": "\(Int64.max)"])
+            server.wake(after: .milliseconds(100))
+            #expect(server.holdsVirtualAddress)
+        }
+        #expect(server.core.raft.membership.members == [server.core.configuration.name])
+    }
+
+    @Test mutating func `it holds up a phase of a hurried CA rotation for 30 s at most`() throws {
+        #expect(ask(.acknowledge(generation: 1)) == 200)
+        let next = try Identities().authority("2", for: [server.core.configuration.name])
+        server.give(.identity(Ticket(1), .rotate(next, keepOld: .zero)))
+        server.give(.identity(Ticket(2), .hurry))
+        for (seconds, isHeldUp) in [(28, true), (4, false)] {
+            for _ in 0..<seconds * 10 {
+                gossip(tags: [:])
+                server.wake(after: .milliseconds(100))
+            }
+            #expect((server.core.identities.keyring?.phase == .introducing) == isHeldUp)
+        }
+    }
+
+    @Test mutating func `a worker that has left is served no more`() throws {
+        requests += 1
+        send(.request(session: 1, number: requests, .leave))
+        #expect(server.core.identities.isRemoved(edge))
+        _ = try run("mine", on: "edge")
+        send(.hello(session: 2))
+        send(.held(session: 2, []))
+        #expect(names(of: "secrets").isEmpty)
+    }
+}
