@@ -9,11 +9,14 @@ package struct ClusterBench: Sendable {
     private let podsPerNode: Int
     private let megabitsPerSecond: Int
     private let seed: UInt64
+    private let hasWorkers: Bool
 
-    private static let bytesPerPodMax: Double = 12_000
     private static let idleSpan: Span = .seconds(2)
 
-    package init(sizes: [Int], podsPerNode: Int, megabitsPerSecond: Int, seed: UInt64) {
+    package init(
+        sizes: [Int], podsPerNode: Int, megabitsPerSecond: Int, seed: UInt64, hasWorkers: Bool
+    ) {
+        self.hasWorkers = hasWorkers
         self.sizes = sizes
         self.podsPerNode = podsPerNode
         self.megabitsPerSecond = megabitsPerSecond
@@ -42,7 +45,8 @@ package struct ClusterBench: Sendable {
         nodes: Int, _ table: inout FigureTable, _ notes: inout [String]
     ) throws -> (any Sendable)? {
         let trial: ScaleTrial = try ScaleTrial(
-            seed: seed, nodes: nodes, deployments: nodes * podsPerNode / ScaleTrial.replicas,
+            seed: seed, nodes: nodes, workers: hasWorkers ? nodes - 3 : 0,
+            deployments: nodes * podsPerNode / ScaleTrial.replicas,
             bitsPerSecond: megabitsPerSecond * 1_000_000, cpuTime: Self.cpuTime,
             tell: { tellProgress("\($0)…") })
         table.append(Figure("\(nodes) nodes: Pods", .count, Double(trial.runningPods)))
@@ -58,8 +62,9 @@ package struct ClusterBench: Sendable {
         table.append(
             Figure(
                 "        sent, each second", .bytes, Double(idle.leaderLink.bytesSent) / seconds))
-        tellProgress("killing a learner…")
-        append(try trial.kill(leader: false), of: "a learner", among: nodes, to: &table)
+        let victim: String = hasWorkers ? "a worker" : "a learner"
+        tellProgress("killing \(victim)…")
+        append(try trial.kill(leader: false), of: victim, among: nodes, to: &table)
         tellProgress("killing the leader…")
         append(try trial.kill(leader: true), of: "the leader", among: nodes, to: &table)
         return trial.leaderState
@@ -74,7 +79,7 @@ package struct ClusterBench: Sendable {
         let figures: [Figure] = [
             Figure(
                 "    \(victim) dies with \(repair.lostPods) Pods: repaired after", .seconds,
-                repair.duration.seconds, bound: .atMost(nodes <= 100 ? 2 : 4)),
+                repair.duration.seconds, bound: .atMost(nodes <= 100 ? 2 : hasWorkers ? 3 : 4)),
             Figure("        detected after", .seconds, repair.detection.seconds),
             Figure("        the leader's CPU", .milliseconds, usage.cpu.seconds * 1_000),
             Figure("        its longest step", .milliseconds, usage.longestStep.seconds * 1_000),
@@ -86,7 +91,7 @@ package struct ClusterBench: Sendable {
             Figure(
                 "            bytes to each node", .bytes,
                 Double(repair.load.bytesToEachNode) / pods,
-                bound: .atMost(Self.bytesPerPodMax)),
+                bound: .atMost(hasWorkers ? 4_000 : 12_000)),
         ]
         for figure in figures { table.append(figure) }
     }

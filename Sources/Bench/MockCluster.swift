@@ -45,6 +45,15 @@ final class MockCluster {
         }
     }
 
+    /// Further nodes join as workers.
+    func admitWorkers() throws {
+        let arguments: [String] = [
+            "token", "create", "--worker", "--config", "\(directory)/0/config.yaml",
+        ]
+        let command: String = try ChildProcess.run(try ChildProcess.ownProgram(), arguments)
+        token = String(command.split(whereSeparator: \.isWhitespace).last ?? "")
+    }
+
     private func startNode() async throws {
         let number: Int = nodeCount
         let own: String = "\(directory)/\(number)"

@@ -16,7 +16,7 @@ struct BenchCommand: AsyncParsableCommand {
             BenchMeshCommand.self, BenchPodsCommand.self, BenchProbesCommand.self,
             BenchJSONCommand.self, BenchAPICommand.self, BenchLoadCommand.self,
             MeshAgentCommand.self, BenchClusterCommand.self, BenchSchedulerCommand.self,
-            BenchLinksCommand.self, BenchChurnCommand.self,
+            BenchLinksCommand.self, BenchChurnCommand.self, BenchWorkerCommand.self,
         ])
 }
 

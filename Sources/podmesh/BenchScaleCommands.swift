@@ -24,6 +24,9 @@ struct BenchClusterCommand: AsyncParsableCommand {
     @Option(help: "The seed of the simulation.")
     var seed: UInt64 = 1
 
+    @Flag(help: "Make all nodes but three workers.")
+    var workers: Bool = false
+
     /// Fewer have no room for the Pods of two dead nodes.
     private static let nodesMin: Int = 25
 
@@ -39,7 +42,7 @@ struct BenchClusterCommand: AsyncParsableCommand {
         let sizes: [Int] = options.quick ? [50] : [100, ApplicationTrial.nodesMax]
         let bench: ClusterBench = ClusterBench(
             sizes: nodes.isEmpty ? sizes : nodes, podsPerNode: 100, megabitsPerSecond: megabits,
-            seed: seed)
+            seed: seed, hasWorkers: workers)
         try await options.run(bench.run)
     }
 }
@@ -96,6 +99,26 @@ struct BenchChurnCommand: AsyncParsableCommand {
         let bench: ChurnBench = ChurnBench(
             changes: options.quick ? 30_000 : 1_000_000, directory: directory)
         try await options.run(bench.run)
+    }
+}
+
+struct BenchWorkerCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "worker",
+        abstract: "Compare a worker's memory with a learner's, among 10,000 Pods.",
+        discussion: """
+            Starts three daemons with a mock container runtime. Needs root and nftables; takes \
+            about 3 minutes. See docs/performance.md.
+            """)
+
+    @OptionGroup var options: BenchOptions
+
+    @Option(help: "A directory on the disk to measure; its contents are removed at the end.")
+    var directory: String = "/var/tmp"
+
+    func run() async throws {
+        try await options.run(
+            WorkerBench(pods: options.quick ? 1_000 : 10_000, directory: directory).run)
     }
 }
 
