@@ -76,6 +76,40 @@ import Testing
         }
     }
 
+    @Test func `Pods that wait for their volumes weigh on their nodes`() {
+        var harness = cluster(machines: 3)
+        let names = ["one", "two", "three"]
+        harness.user { api in
+            for name in names { add(name, claims: 1, to: &api) }
+        }
+        harness.settle()
+        #expect(Set(nodes(of: names, harness)).count == 3)
+    }
+
+    @Test func `parallel replicas get their volumes on different nodes, however busy`() {
+        var harness = cluster(machines: 3)
+        let claim: JSON = [
+            "metadata": ["name": "data"],
+            "spec": [
+                "accessModes": ["ReadWriteOnce"], "storageClassName": "disks",
+                "resources": ["requests": ["storage": "1Gi"]],
+            ],
+        ]
+        let set = ControlHarness.workload(
+            .statefulSets, replicas: 3,
+            with: [("podManagementPolicy", "Parallel"), ("volumeClaimTemplates", [claim])])
+        harness.user { api in
+            for number in 0..<10 {
+                let spec: JSON = ["nodeName": .string("machine-\(2 + number % 2)")]
+                api.must(.create(.pods, SchedulerTests.pod("busy-\(number)", spec)))
+            }
+        }
+        harness.settle()
+        harness.user { $0.must(.create(.statefulSets, set)) }
+        harness.settle()
+        #expect(Set(nodes(of: ["web-0", "web-1", "web-2"], harness)).count == 3)
+    }
+
     @Test func `a Pod waits rather than take half of what another needs`() {
         var harness = cluster(machines: 1)
         harness.user { api in

@@ -39,7 +39,11 @@ extension Scheduler {
         of positions: [Int], for pod: PodRecord, _ topology: TopologyRules, in state: ClusterState
     ) -> Int? {
         guard positions.count > 1 else { return positions.first }
-        let loads = state.nodeTable.loads
+        var table: NodeTable = state.nodeTable
+        for node in state.nominatedNodes {
+            table.setUsage(of: node, state.ledger(node, before: pod))
+        }
+        let loads: [NodeTable.Load] = table.loads
         let request: NodeTable.Amounts = NodeTable.Amounts(pod.requests)
         let scored: NodeTable.Amounts = NodeTable.Amounts(NodeLedger.scored(pod.requests))
         var scores: [Int64] = positions.map {

@@ -73,7 +73,14 @@ extension SpreadRules {
         let owners: [Resource] = [.replicaSets, .statefulSets, .replicationControllers]
         let owner = state.record(pod.key)?.controller
         if let owner, owners.contains(where: { $0.kind == owner.kind }) {
-            return state.replicaCounts[owner.uid] ?? [:]
+            var counts: [String: Int] = state.replicaCounts[owner.uid] ?? [:]
+            // A replica whose volume is being provisioned will stay with that volume.
+            for node in state.nominatedNodes {
+                counts[node, default: 0] += state.nominees(of: node, before: pod).count {
+                    $0.controllerUID == owner.uid
+                }
+            }
+            return counts
         }
         let labels = state.services(selecting: pod.labels, inNamespace: pod.key.namespace)
             .flatMap { state.record($0)?.selector ?? [] }
@@ -81,7 +88,7 @@ extension SpreadRules {
         var counts: [String: Int] = [:]
         for other in state.pods(withLabels: labels, inNamespace: pod.key.namespace)
         where state.isActive(other) {
-            if let node = state.node(of: other) { counts[node, default: 0] += 1 }
+            if let node = state.node(of: other, before: pod) { counts[node, default: 0] += 1 }
         }
         return counts
     }

@@ -285,6 +285,9 @@ extension ClusterState {
 
     var hasNominees: Bool { !nominees.isEmpty }
 
+    /// The Nodes that keep room for a Pod, in no order.
+    var nominatedNodes: some Sequence<String> { nominees.keys }
+
     /// Pods with wishes about the Pods near them, in no order.
     var podsWithAffinity: [PodRecord] { choosy.compactMap { pods[$0] } }
 
