@@ -62,7 +62,10 @@ final class APIFront: HTTPRequestReceiver {
             guard let token = routes.respond(to: request, exchange) else { return }
             return seat(join: request, with: token, exchange)
         }
+        // Read first: the node may become current between the check of a token and the verdict.
+        let hasKeys: Bool = tokens.withLockedValue { !$0.keys.isEmpty }
         let credential = credential(of: request)
+        guard hasKeys || credential != .invalid else { return exchange.refuse(APICore.justStarted) }
         let isHeavy =
             request.body.count >= HeavyWorkPolicy.bytesMin
             || !request.body.isEmpty && Self.isYAML(request.header("content-type") ?? "")

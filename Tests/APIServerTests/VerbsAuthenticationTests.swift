@@ -265,6 +265,10 @@ struct VerbsAuthenticationTests {
         #expect(try code(&harness, pods, .token(claims: bound.claims.bytes)) == 403)
         try harness.expect(.delete, "\(pods)/p", code: 200)
         #expect(try code(&harness, "/api", .token(claims: bound.claims.bytes)) == 401)
+        harness.api.hasBeenCurrent = false
+        #expect(try code(&harness, "/api", .token(claims: bound.claims.bytes)) == 503)
+        #expect(try code(&harness, "/api", .invalid) == 503)
+        harness.api.hasBeenCurrent = true
         var forged = free.claims
         forged["iss"] = "https://elsewhere.example"
         #expect(try code(&harness, "/api", .token(claims: forged.bytes)) == 401)

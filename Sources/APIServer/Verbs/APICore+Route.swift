@@ -103,8 +103,9 @@ extension APICore {
             case .bootstrapToken(let token): evaluation.user(ofBootstrapToken: token)
             case .invalid: nil
             }
-        guard let known else { throw StatusError(.unauthorized, "Unauthorized") }
-        return known
+        if let known { return known }
+        // A token's keys, ServiceAccount and Pod may be in entries that are not applied yet.
+        throw hasBeenCurrent ? StatusError(.unauthorized, "Unauthorized") : Self.justStarted
     }
 
     /// Whom a user acts as: himself, or somebody whom he may impersonate.

@@ -68,7 +68,7 @@ package struct APICore: Sendable {
         admission.follow(changes, from: from, to: to)
     }
 
-    static let justStarted = StatusError(
+    package static let justStarted = StatusError(
         .serviceUnavailable, "this node has just started, please try again",
         retryAfterSeconds: 1)
 
@@ -81,11 +81,8 @@ package struct APICore: Sendable {
             return .refused(.status(bodyTooLarge))
         }
         // Who is not known gets no read index: it would cost the cluster a round trip.
-        if request.credential == Credential.none { return .anySnapshot }
-        if request.credential == .invalid {
-            // The keys that tokens are checked with are in the Store, too.
-            guard !hasBeenCurrent, !Self.isAboutHealth(request) else { return .anySnapshot }
-            return .refused(.status(Self.justStarted))
+        if request.credential == Credential.none || request.credential == .invalid {
+            return .anySnapshot
         }
         // Most writes are about resources; only reviews, which write nothing, look like them.
         if request.method != .get, request.method != .head, request.isAboutResources {
