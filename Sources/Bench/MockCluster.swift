@@ -60,8 +60,9 @@ final class MockCluster {
         try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
         try configuration(number).write(
             toFile: "\(own)/config.yaml", atomically: true, encoding: .utf8)
+        // Its first 250 addresses are in the node's Pod CIDR, as a worker's must be.
         runtimes.append(
-            try await PretendRuntimeServer(at: "\(own)/runtime.sock", firstNumber: number * 1_000))
+            try await PretendRuntimeServer(at: "\(own)/runtime.sock", firstNumber: number * 250))
         let program: String = try ChildProcess.ownProgram()
         func command(_ arguments: [String]) -> (program: String, arguments: [String]) {
             network.command(
@@ -111,9 +112,11 @@ final class MockCluster {
     }
 
     /// From the first node's own Store, without a message to another node.
-    func list<Object: KubernetesObject>(_ type: Object.Type) throws -> [Object] {
+    func list<Object: KubernetesObject>(_ type: Object.Type, where fields: String = "") throws
+        -> [Object]
+    {
         let body: [UInt8] = try connect().request(
-            "GET", Object.resource.path() + "?resourceVersion=0")
+            "GET", Object.resource.path() + "?resourceVersion=0&fieldSelector=\(fields)")
         return (try JSON(parsing: body)["items"]?.array ?? []).map(Object.init)
     }
 

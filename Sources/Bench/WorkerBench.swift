@@ -27,9 +27,8 @@ package struct WorkerBench: Sendable {
         let api: PlainConnection = try cluster.connect()
         for number in 0..<pods { try create(number, through: api) }
         try await Task.sleep(for: .seconds(30))
-        let running: Int = try cluster.list(Pod.self).count {
-            $0.nodeName == "node-2" && $0.isReady
-        }
+        let own: [Pod] = try cluster.list(Pod.self, where: "spec.nodeName=node-2")
+        let running: Int = own.count(where: \.isReady)
         guard running == Self.ownPods else { throw BenchError("the worker runs \(running) Pods") }
         let memory: [Double] = try [1, 2].map {
             try cluster.metric("process_resident_memory_bytes", of: $0)
