@@ -7,7 +7,7 @@ in_journal() { kubectl exec journal --request-timeout 30s -- sh -ec "$1"; }
 append_line() { in_journal "echo $1 >>/data/lines; sync /data/lines"; }
 
 deploy_journal() {
-    for node in $(machines); do in_machine "$node" podmesh storage enable --size 2Gi; done
+    for number in 1 2 3; do in_machine machine-$number podmesh storage enable --size 2Gi; done
     await "storage is healthy" is_storage_healthy
     kubectl create --filename - <<END
 apiVersion: v1
