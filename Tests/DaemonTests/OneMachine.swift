@@ -44,6 +44,7 @@ struct OneMachine {
     /// Where requests went that others answer.
     private(set) var streams: [Ticket: StreamTarget] = [:]
     private(set) var holdsVirtualAddress = false
+    private(set) var announced: [IPv4Address] = []
     /// What it has sent to workers.
     var feed: [ServerMessage] = []
     /// Whether the disk answers at once.
@@ -166,6 +167,7 @@ struct OneMachine {
                     scans.append((ticket, scan))
                     if isScanning { inputs.append(takeScan()) }
                 case .holdVirtualAddress(let holds): holdsVirtualAddress = holds
+                case .announceAddresses(let addresses): announced = addresses
                 case .seated(let ticket): seated.append(ticket)
                 case .endWatch(let ticket): endedWatches.insert(ticket)
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error

@@ -52,6 +52,7 @@ import Testing
 
     private mutating func send(_ message: WorkerMessage) {
         server.give(.feed(from: edge, isWorker: true, frame: FeedCodec.encode(message).bytes))
+        server.wake(after: .zero)
         for case .batch(_, let number, let batch) in server.feed {
             for entry in batch.entries { view[entry.key] = entry.document }
             results += batch.responses.map(\.result)
@@ -137,6 +138,20 @@ import Testing
         }
     }
 
+    @Test mutating func `a mirror Pod gets it nothing that it names`() throws {
+        server.request(
+            .post, "\(base)/pods",
+            body: """
+                {"metadata":{"name":"static-edge",
+                  "annotations":{"kubernetes.io/config.mirror":"1"}},
+                 "spec":{"nodeName":"edge","containers":[{"name":"c","image":"i",
+                  "envFrom":[{"configMapRef":{"name":"kube-root-ca.crt"}}]}]}}
+                """)
+        poll()
+        #expect(names(of: "pods") == ["static-edge"])
+        #expect(!names(of: "configmaps").contains("kube-root-ca.crt"))
+    }
+
     @Test mutating func `claiming to hold a Secret gets it nothing`() throws {
         _ = try run("foreign", on: "machine-1")
         let key = Key(ObjectKey(.secrets, namespace: "default", name: "foreign"))
@@ -163,6 +178,18 @@ import Testing
         server.wake(after: .milliseconds(1))
         poll()
         #expect(names(of: "pods").isEmpty)
+    }
+
+    @Test mutating func `it loses the Secret of a Pod that ends as the first policy comes`() throws
+    {
+        _ = try run("mine", on: "edge")
+        server.request(
+            .post, "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies",
+            body: #"{"metadata":{"name":"a"},"spec":{"podSelector":{}}}"#)
+        server.request(.delete, "\(base)/pods/mine", query: "gracePeriodSeconds=0")
+        server.wake(after: .milliseconds(1))
+        poll()
+        #expect(names(of: "secrets").isEmpty && names(of: "pods").isEmpty)
     }
 
     @Test mutating func `it gets no token for another node's Pod`() throws {
@@ -192,16 +219,84 @@ import Testing
         #expect(server.core.raft.membership.members == [server.core.configuration.name])
     }
 
+    private mutating func pass(seconds: Int, tags: [String: String] = [:], renewing: Bool = true) {
+        for _ in 0..<seconds * 10 {
+            gossip(tags: tags)
+            if renewing { send(.lease(.response(stamp: incarnation))) }
+            server.wake(after: .milliseconds(100))
+        }
+    }
+
+    private mutating func createNode() {
+        let node = #"{"metadata":{"name":"edge","labels":{"podmesh.io/worker":"true"}}}"#
+        server.request(.post, "/api/v1/nodes", body: node)
+    }
+
+    @Test mutating func `its offer takes no LoadBalancer address until it is labelled`() throws {
+        createNode()
+        server.give(.subnets([try #require(IPv4Network("192.0.2.0/24"))]))
+        server.request(
+            .post, "/api/v1/namespaces/kube-system/configmaps",
+            body: """
+                {"metadata":{"name":"podmesh-settings"},
+                 "data":{"loadBalancer.addresses":"192.0.2.128/28"}}
+                """)
+        for number in 0..<10 {
+            server.request(
+                .post, "\(base)/services",
+                body: """
+                    {"metadata":{"name":"s\(number)"},
+                     "spec":{"type":"LoadBalancer","ports":[{"port":80}]}}
+                    """)
+        }
+        pass(seconds: 3, tags: ["lb": "192.0.2.0/24"])
+        #expect(server.announced.count == 10)
+        let labels = #"{"podmesh.io/worker":"true","podmesh.io/load-balancer":"true"}"#
+        server.request(
+            .put, "/api/v1/nodes/edge", body: #"{"metadata":{"name":"edge","labels":\#(labels)}}"#)
+        pass(seconds: 1, tags: ["lb": "192.0.2.0/24"])
+        #expect((1..<10).contains(server.announced.count))
+    }
+
+    @Test mutating func `silence on its lease fails it, whoever responds to its probes`() throws {
+        createNode()
+        func isUnreachable() throws -> Bool {
+            let node = try #require(
+                server.core.store.snapshot[Key(ObjectKey(.nodes, name: "edge"))])
+            return String(decoding: node.bytes, as: UTF8.self).contains("unreachable")
+        }
+        pass(seconds: 10)
+        #expect(try !isUnreachable())
+        pass(seconds: 6, renewing: false)
+        #expect(try isUnreachable())
+    }
+
+    @Test func `a long lease puts off the failover of its Pods by five minutes at most`() {
+        var liveness = NodeLiveness(server.core.configuration, at: server.now)
+        let tags = [
+            "api": "6443", "raft": "7947", GossipMember.workerTag: "1", "lease": "\(Int64.max)",
+        ]
+        let address = PeerAddress(ip: "192.0.2.9", port: 7946)
+        _ = liveness.beginLeading(at: server.now)
+        _ = liveness.onGossip(
+            GossipMember(name: edge, address: address, incarnation: 1, tags: tags), at: server.now)
+        var contacts: [Instant] = []
+        let later = server.now + .seconds(10)
+        for case .shun(edge, let contact) in liveness.wake(
+            server.core.raft, nodes: { [] }, at: later)
+        {
+            contacts.append(contact)
+        }
+        #expect(contacts.map { ($0 - server.now).milliseconds / 60_000 } == [4])
+    }
+
     @Test mutating func `it holds up a phase of a hurried CA rotation for 30 s at most`() throws {
         #expect(ask(.acknowledge(generation: 1)) == 200)
         let next = try Identities().authority("2", for: [server.core.configuration.name])
         server.give(.identity(Ticket(1), .rotate(next, keepOld: .zero)))
         server.give(.identity(Ticket(2), .hurry))
         for (seconds, isHeldUp) in [(28, true), (4, false)] {
-            for _ in 0..<seconds * 10 {
-                gossip(tags: [:])
-                server.wake(after: .milliseconds(100))
-            }
+            pass(seconds: seconds)
             #expect((server.core.identities.keyring?.phase == .introducing) == isHeldUp)
         }
     }

@@ -64,6 +64,20 @@ import Testing
         #expect(cluster.settle(), "\(cluster.pending)")
     }
 
+    @Test func `workers spread over the servers, and go back to one that has returned`() throws {
+        let cluster = try #require(SimulatedCluster.formed(seed: 918, workers: 12))
+        let world = cluster.world
+        func servers() -> [Int?] { (3..<15).map(world.feedServer) }
+        world.run(for: .minutes(2))
+        let before = servers()
+        #expect(Set(before) == [0, 1, 2])
+        world.crash(1)
+        world.run(for: .seconds(5))
+        #expect(Set(servers()) == [0, 2])
+        world.boot(1)
+        #expect(world.run(within: .minutes(5)) { servers() == before })
+    }
+
     @Test func `a restart of its daemon ends nothing`() throws {
         let cluster = try running(seed: 920)
         let before = cluster.world.liveContainerNames

@@ -6,6 +6,9 @@ import Store
 
 /// A worker's side of its feed (``WorkerMessage``): it chooses a server, leaves one that is
 /// suspected or silent, and carries the worker's requests.
+///
+/// Each worker ranks the servers by a hash, and drifts back to its first. So a server's death
+/// displaces only that server's share of the workers.
 struct FeedClient: Sendable {
     enum Effect {
         case send(MachineName, WorkerMessage)
@@ -30,20 +33,26 @@ struct FeedClient: Sendable {
     }
 
     private var session: Session?
-    /// Those that gossip takes for alive, sorted.
+    private let name: MachineName
+    /// Those that gossip takes for alive, by rank.
     private var servers: [MachineName] = []
     /// The server of the last session, which is tried last.
     private var former: MachineName?
     private var nextAttemptAt: Instant = .zero
+    /// Until then it stays, because the server that it prefers may be the one that was silent.
+    private var nextMoveAt: Instant = .zero
     private var waiting: [(ticket: Ticket, request: WorkerRequest, until: Instant)] = []
     private var random: Random
     private let pollPeriod: Span
     private let requestTimeout: Span
 
+    /// At each poll, so that a server that has returned gets its workers one by one.
+    private static let moveChance: Double = 0.02
     private static let lost: StatusError = StatusError(
         .timeout, "no server has responded; the cluster may have no quorum")
 
     init(_ configuration: DaemonConfiguration, random: Random) {
+        name = configuration.name
         self.random = random
         pollPeriod = configuration.raft.electionTimeoutMin
         requestTimeout = configuration.limits.writeTimeout
@@ -66,12 +75,22 @@ struct FeedClient: Sendable {
 
     mutating func note(_ member: GossipMember, into out: inout [Effect]) {
         guard !member.isWorker || servers.contains(member.name) else { return }
+        let first: MachineName? = servers.first
         servers.removeAll { $0 == member.name }
         if member.status == .alive, !member.isWorker {
-            servers = (servers + [member.name]).sorted()
+            servers = (servers + [member.name]).sorted { (rank($0), $0) < (rank($1), $1) }
+            // A worker that starts hears of its seed before the other servers.
+            if first != servers.first, session?.isStreaming == false { end(into: &out) }
         } else if session?.server == member.name, !servers.isEmpty || !member.isLive {
             end(into: &out)
         }
+    }
+
+    private func rank(_ server: MachineName) -> UInt64 {
+        var hash: StableHash = StableHash()
+        hash.combine(server.text)
+        hash.combine(name.text)
+        return hash.value
     }
 
     mutating func request(
@@ -92,12 +111,22 @@ struct FeedClient: Sendable {
             out.append(.respond(expired.ticket, .failure(Self.lost)))
         }
         waiting.removeAll { $0.until <= now }
-        if let session, now - session.heardAt >= silenceMax { end(into: &out) }
-        if let session, session.nextPollAt <= now { poll(at: now, into: &out) }
-        guard session == nil, nextAttemptAt <= now, !servers.isEmpty else { return }
-        let others: [MachineName] = servers.count > 1 ? servers.filter { $0 != former } : servers
-        let fresh: Session = Session(
-            server: others[random.below(others.count)], number: random.next(), heardAt: now)
+        if let session, now - session.heardAt >= silenceMax {
+            nextMoveAt = now + .minutes(1)
+            end(into: &out)
+        }
+        if let session, session.nextPollAt <= now {
+            if let first = servers.first, first != session.server, session.isStreaming,
+                session.tickets.isEmpty, nextMoveAt <= now, random.chance(Self.moveChance)
+            {
+                end(into: &out)
+            }
+            poll(at: now, into: &out)
+        }
+        guard session == nil, nextAttemptAt <= now,
+            let server = servers.first(where: { $0 != former }) ?? servers.first
+        else { return }
+        let fresh: Session = Session(server: server, number: random.next(), heardAt: now)
         session = fresh
         nextAttemptAt = now + pollPeriod
         out.append(.send(fresh.server, .hello(session: fresh.number)))

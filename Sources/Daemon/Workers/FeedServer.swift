@@ -20,11 +20,12 @@ struct FeedServer: Sendable {
     private var feeds: [MachineName: WorkerFeed] = [:]
     /// The keys of `feeds`, sorted.
     private var names: [MachineName] = []
+    /// Those that may have something to send.
+    private var due: Set<MachineName> = []
     /// They outlast sessions, or a worker would begin one for each burst.
     private var budgets: [MachineName: TokenBucket] = [:]
-    /// Digests that wait for the shared view to be loaded.
+    /// Digests that wait to be compared with the view.
     private var held: [MachineName: [HeldDocument]] = [:]
-    private(set) var isStale: Bool = false
     private var nextSweepAt: Instant = .zero
     private let limits: DaemonLimits
     /// After so long without a message, the worker has gone to another server.
@@ -33,13 +34,20 @@ struct FeedServer: Sendable {
     static let throttled: StatusError = StatusError(
         .tooManyRequests, "this worker has sent too many requests")
 
+    /// They change with every Pod, and are in no worker's view.
+    private static let unseen: Set<String> = [
+        "events", "endpoints", "endpointslices", "replicasets", "deployments",
+    ]
+
     init(_ configuration: DaemonConfiguration) {
         limits = configuration.limits
         silenceMax = configuration.raft.electionTimeoutMin * 8
     }
 
+    var isStale: Bool { !due.isEmpty }
+
     var deadline: Instant? {
-        if shared?.isLoaded == false { return .zero }
+        if shared?.isLoaded == false || !held.isEmpty { return .zero }
         return feeds.isEmpty ? nil : nextSweepAt
     }
 
@@ -67,13 +75,16 @@ struct FeedServer: Sendable {
 
     mutating func onChanges(_ changes: [Change], _ snapshot: Snapshot) {
         guard shared != nil else { return }
-        for change in changes where change.key.resource != "events" {
+        for change in changes where !Self.unseen.contains(change.key.resource) {
             guard let update = shared?.update(change.key, change.document) else { continue }
             let namesObjects: Bool = change.key.resource.hasBytePrefix("persistentvolume")
-            for index in feeds.values.indices {
-                feeds.values[index].note(change.key, update, namesObjects: namesObjects)
+            // A view that is being loaded may not know whose Pod it was.
+            let isOfOneNode: Bool =
+                change.key.resource == "pods" && !update.isShared && shared?.isLoaded == true
+            for name in isOfOneNode ? update.nodes.compactMap({ MachineName($0) }) : names
+            where feeds[name]?.note(change.key, update, namesObjects: namesObjects) == true {
+                due.insert(name)
             }
-            isStale = true
         }
         guard let former = shared, former.hasPolicies != SharedView.hasPolicies(snapshot)
         else { return }
@@ -87,8 +98,14 @@ struct FeedServer: Sendable {
             shared?.load(from: snapshot, limit: limits.controlLoadMax)
             if let shared, shared.isLoaded {
                 for index in feeds.values.indices { feeds.values[index].owe(shared.entries.keys) }
-                isStale = true
+                due.formUnion(names)
             }
+        }
+        // One at a time: when a server dies, hundreds come at once, and heartbeats must go on.
+        if let shared, shared.isLoaded, let (name, documents) = held.min(by: { $0.key < $1.key }) {
+            held[name] = nil
+            feeds[name]?.begin(documents, shared, snapshot)
+            due.insert(name)
         }
         guard nextSweepAt <= now else { return }
         nextSweepAt = now + silenceMax / 2
@@ -99,14 +116,12 @@ struct FeedServer: Sendable {
     ///
     /// - Parameter store: all its changes have been told.
     mutating func flush(_ store: StoreCore, into out: inout [Effect]) {
-        isStale = false
+        defer { due = [] }
         guard let shared else { return }
-        for name in names {
-            if shared.isLoaded, let documents = held.removeValue(forKey: name) {
-                feeds[name]?.begin(documents, shared, store.snapshot)
-            }
+        for name in due.sorted() {
+            let isReady: Bool = shared.isLoaded && held[name] == nil
             while let (number, batch) =
-                shared.isLoaded ? feeds[name]?.nextBatch(shared, store) : feeds[name]?.emptyBatch(),
+                isReady ? feeds[name]?.nextBatch(shared, store) : feeds[name]?.emptyBatch(),
                 let session = feeds[name]?.session
             {
                 out.append(.send(name, .batch(session: session, number: number, batch)))
@@ -138,8 +153,8 @@ struct FeedServer: Sendable {
             guard isCurrent(session, .awaitingHeld, of: worker, into: &out) else { return }
             held[worker] = documents
         case .poll(let session, let batches, let requests):
-            guard held[worker] == nil, isCurrent(session, .streaming, of: worker, into: &out)
-            else { return }
+            let phase: WorkerFeed.Phase = held[worker] == nil ? .streaming : .awaitingHeld
+            guard isCurrent(session, phase, of: worker, into: &out) else { return }
             guard feeds[worker]?.requestCount == requests else { return end([worker], into: &out) }
             if isInContact { feeds[worker]?.isPolled = true }
             feeds[worker]?.acknowledged = min(batches, .max / 2)
@@ -157,7 +172,7 @@ struct FeedServer: Sendable {
             }
         }
         feeds[worker]?.heardAt = now
-        isStale = true
+        due.insert(worker)
     }
 
     /// In requests. Nil stands for a new session.
@@ -182,7 +197,7 @@ struct FeedServer: Sendable {
         guard feeds[call.worker]?.session == call.session else { return }
         feeds[call.worker]?.responses.append(
             FeedBatch.Response(number: call.number, result: result))
-        isStale = true
+        due.insert(call.worker)
     }
 
     private func isCurrent(

@@ -50,26 +50,30 @@ struct WorkerFeed: Sendable {
         isInBatches = true
         outdated = shared.owned[node] ?? []
         findOwn(shared, snapshot)
-        owed = own.filter { snapshot[$0] != nil }.union(shared.entries.keys)
+        owed = []
+        var missing: Set<Key> = own.filter { snapshot[$0] != nil }
+        var sharedCount: Int = 0
         for document in held {
-            let digest: UInt64? =
-                own.contains(document.key)
-                ? snapshot[document.key]?.digest : shared.entries[document.key]?.digest
-            if digest == document.digest {
-                owed.remove(document.key)
-            } else {
-                owed.insert(document.key)
-            }
+            var digest: UInt64? = shared.entries[document.key]?.digest
+            if digest != nil { sharedCount += 1 }
+            if missing.remove(document.key) != nil { digest = snapshot[document.key]?.digest }
+            if digest != document.digest { owed.insert(document.key) }
         }
+        owed.formUnion(missing)
+        guard sharedCount < shared.entries.count else { return }
+        let heldKeys: Set<Key> = Set(held.lazy.map(\.key))
+        owed.formUnion(shared.entries.keys.lazy.filter { !heldKeys.contains($0) })
     }
 
     /// - Parameter namesObjects: it is a PVC or a PersistentVolume, which add to a Pod's needs.
-    mutating func note(_ key: Key, _ update: SharedView.Update, namesObjects: Bool) {
-        guard phase == .streaming else { return }
+    /// - Returns: whether the change concerns the worker.
+    mutating func note(_ key: Key, _ update: SharedView.Update, namesObjects: Bool) -> Bool {
+        guard phase == .streaming else { return false }
         let isOwn: Bool = own.contains(key)
         if isOwn || update.isShared { owed.insert(key) }
-        if update.nodes.contains(node) { outdated.insert(key) }
+        if update.nodes.contains(node) || isOwn && needs[key] != nil { outdated.insert(key) }
         if isOwn, namesObjects { outdated.formUnion(needs.filter { $1.contains(key) }.keys) }
+        return !owed.isEmpty || !outdated.isEmpty
     }
 
     /// Another ``SharedView`` has taken the place of one that had these keys.
@@ -112,9 +116,9 @@ struct WorkerFeed: Sendable {
         return (batchCount, batch)
     }
 
-    /// A sign of life while the ``SharedView`` is being loaded.
+    /// A sign of life while the worker waits for its turn, or for the ``SharedView``.
     mutating func emptyBatch() -> (UInt64, FeedBatch)? {
-        guard phase == .streaming, isPolled else { return nil }
+        guard isPolled else { return nil }
         isPolled = false
         batchCount += 1
         return (batchCount, FeedBatch())
@@ -122,15 +126,17 @@ struct WorkerFeed: Sendable {
 
     private mutating func findOwn(_ shared: SharedView, _ snapshot: Snapshot) {
         func read(_ key: Key) -> JSON? { snapshot[key].flatMap { try? JSON(parsing: $0.bytes) } }
+        var isChanged: Bool = own.isEmpty
         for key in outdated {
-            guard shared.owned[node]?.contains(key) == true else {
-                needs[key] = nil
-                continue
+            var needed: [Key]?
+            if shared.owned[node]?.contains(key) == true {
+                let pod: Pod? = key.resource == "pods" ? read(key).map(Pod.init) : nil
+                needed = pod?.neededObjects { read(Key($0)) }.map(Key.init) ?? []
             }
-            let pod: Pod? = key.resource == "pods" ? read(key).map(Pod.init) : nil
-            needs[key] = pod?.neededObjects { read(Key($0)) }.map(Key.init) ?? []
+            if needs[key] != needed { (needs[key], isChanged) = (needed, true) }
         }
         outdated = []
+        guard isChanged else { return }
         let fixed: [ObjectKey] = [
             ObjectKey(.nodes, name: node), ObjectKey(.csiNodes, name: node),
             WarmImageList.key(ofNode: node),
