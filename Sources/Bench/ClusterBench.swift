@@ -62,11 +62,13 @@ package struct ClusterBench: Sendable {
         table.append(
             Figure(
                 "        sent, each second", .bytes, Double(idle.leaderLink.bytesSent) / seconds))
-        let victim: String = hasWorkers ? "a worker" : "a learner"
-        tellProgress("killing \(victim)…")
-        append(try trial.kill(leader: false), of: victim, among: nodes, to: &table)
-        tellProgress("killing the leader…")
-        append(try trial.kill(leader: true), of: "the leader", among: nodes, to: &table)
+        for victim in [hasWorkers ? "a worker" : "a learner", "the leader"] {
+            tellProgress("killing \(victim)…")
+            let repair: ScaleTrial.Repair = try trial.kill(leader: victim == "the leader") {
+                tellProgress($0)
+            }
+            append(repair, of: victim, among: nodes, to: &table)
+        }
         return trial.leaderState
     }
 

@@ -105,7 +105,7 @@ package final class ScaleTrial {
 
     /// Cuts the power of the leader, or of a node without a vote, and runs for at least that span.
     package func kill(
-        leader isLeader: Bool, observing span: Span = .zero
+        leader isLeader: Bool, observing span: Span = .zero, tell: (String) -> Void = { _ in }
     ) throws(SimulationFailure) -> Repair {
         let voters: [Int] = world.voters
         let learner: Int? = world.running.last { !voters.contains($0) }
@@ -118,7 +118,12 @@ package final class ScaleTrial {
         resetMeters()
         world.crash(number)
         var detection: Span?
+        var toldAt: Instant = start
         let isRepaired: Bool = world.run(within: Self.repairLimit, lookingEach: Self.lookPause) {
+            if world.now - toldAt >= .seconds(1) {
+                toldAt = world.now
+                tell("\(progress.unreplaced.count) Pods to go; \(voterStates)")
+            }
             guard let leader else { return false }
             if detection == nil, leader.core?.healthIfLive(victim.name) == nil {
                 detection = world.now - start
@@ -138,6 +143,17 @@ package final class ScaleTrial {
         return Repair(
             lostPods: lostPods, detection: detection ?? duration, duration: duration,
             load: try load(), writes: Int(last.number - revision.number))
+    }
+
+    private var voterStates: String {
+        let fed: [Int] = world.running.compactMap(world.feedServer)
+        return world.machines.filter { $0.meter != nil }.compactMap { voter in
+            voter.core?.inspect { core in
+                "\(voter.name) has term \(core.raft.term), index \(core.store.appliedIndex), "
+                    + "\(core.gossip.liveCount) live nodes, \(fed.count { $0 == voter.number }) "
+                    + "feeds, \(voter.meter?.usage.cpu.milliseconds ?? 0) ms of CPU"
+            }
+        }.joined(separator: "; ")
     }
 
     private func load() throws(SimulationFailure) -> Load {
