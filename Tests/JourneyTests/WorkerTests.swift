@@ -137,9 +137,7 @@ extension JourneyTests {
         @Test func `its certificate opens neither the API nor the log, and serves no API`()
             async throws
         {
-            let (server, worker) = (
-                cluster.address(of: "machine-1"), cluster.address(of: "machine-2")
-            )
+            let server = cluster.address(of: "machine-1")
             let codes = try await cluster.shell(
                 "machine-2",
                 """
@@ -151,19 +149,60 @@ extension JourneyTests {
                         --write-out '%{http_code}\\n' https://\(server):6443/api/v1/$path
                 done
                 python3 \(clients)/store_call.py \(identity) \(server)
+                # A request for a vote in term 127.
+                python3 \(clients)/store_call.py \(identity) \(server) 037f7f7f01
                 """)
-            #expect(codes.lines == ["403", "403", "0"], "\(codes)")
+            #expect(codes.lines == ["403", "403", "0", "0"], "\(codes)")
             let posed = try await cluster.kubectl("get", "nodes", through: "machine-2")
             #expect(posed.errors.contains("x509"), "\(posed)")
-            let token = try await cluster.shell("machine-1", "podmesh token create").trimmed
+        }
+
+        @Test(arguments: [
+            ("new", "machine-2", "that node is a worker"), ("new", "machine-1", "has the address"),
+            ("machine-1", "machine-1", "is a live member"),
+            ("machine-2", "machine-1", "is a live member"),
+        ])
+        func `no node joins through it, or with a member's name or address`(
+            name: String, through server: String, error: String
+        ) async throws {
+            let line = try await cluster.shell("machine-1", "podmesh token create --worker").trimmed
+            let token = try #require(line.split(separator: " ").last)
             let joined = try await cluster.inside(
                 "machine-3", "sh", "-c",
                 """
-                printf 'name: new\\naddress: \(cluster.address(of: "machine-3"))
-                dataDirectory: /run/new\\n' >/run/new.yaml
-                podmesh join --config /run/new.yaml --server \(worker) --token \(token)
+                printf 'name: \(name)\\naddress: \(cluster.address(of: "machine-3"))
+                dataDirectory: /run/new\\nmesh: {port: 8946}\\nraft: {port: 8947}' >/run/new.yaml
+                podmesh join --config /run/new.yaml --server \(cluster.address(of: server)) \\
+                    --token \(token)
                 """)
-            #expect(joined.errors.contains("that node is a worker"), "\(joined)")
+            #expect(joined.errors.contains(error), "\(joined)")
+        }
+
+        @Test func `it cannot open a snapshot`() async throws {
+            let file = "\(cluster.state)/snapshot"
+            try await cluster.shell("machine-1", "podmesh snapshot save \(file)")
+            let result = try await cluster.inside(
+                "machine-2", "podmesh", "snapshot", "status", file)
+            #expect(result.errors.contains("is encrypted for"), "\(result)")
+        }
+
+        @Test func `a server that restarts rejects no valid token`() async throws {
+            let token = try await cluster.onHost("kubectl create token default").trimmed
+            let statuses = try await cluster.shell(
+                "machine-1",
+                """
+                pkill --oldest --exact podmesh
+                while pgrep --exact podmesh >/dev/null; do sleep 0.1; done
+                python3 \(clients)/first_statuses.py \(cluster.address(of: "machine-1")) \(token) &
+                podmesh up >/dev/null
+                wait
+                """)
+            #expect(Set(statuses.lines).subtracting(["503"]) == ["200"], "\(statuses)")
+            for worker in cluster.names.dropFirst() {
+                try await eventually("\(worker) is fed again") {
+                    try await cluster.inside(worker, "podmesh", "doctor").status == 0
+                }
+            }
         }
 
         @Test func `commands know the role`() async throws {
@@ -208,7 +247,15 @@ extension JourneyTests {
             try await cluster.waitUntil("! kubectl get node machine-3")
             let join = try await cluster.shell("machine-1", "podmesh up").trimmed
             try await cluster.shell("machine-3", join)
-            try await cluster.shell("machine-3", "podmesh keyring; podmesh reset --yes")
+            try await cluster.shell("machine-3", "podmesh keyring")
+            try await cluster.onHost("kubectl drain machine-3 --ignore-daemonsets")
+            try await cluster.shell(
+                "machine-3",
+                """
+                podmesh reset --yes
+                rm -rf /var/lib/podmesh/backups /var/lib/podmesh/old*
+                ! ls /var/lib/podmesh | grep -E 'identity|wal|snapshots'
+                """)
             let options = "--worker --node-label site=shop --node-taint edge:NoSchedule"
             let line = try await cluster.shell("machine-1", "podmesh token create \(options)")
                 .trimmed
