@@ -1,6 +1,6 @@
-"""Sends requests with a token while a node restarts, and prints each status that it gets.
+"""Sends requests with a token while a node starts, and prints each status that it gets.
 
-Usage: first_statuses.py ADDRESS TOKEN. Ends at the first success after the node was away.
+Usage: first_statuses.py ADDRESS TOKEN. Ends at the first success.
 """
 
 import concurrent.futures
@@ -14,26 +14,21 @@ context.check_hostname = False
 context.verify_mode = ssl.CERT_NONE
 
 
-def statuses(path):
+def statuses(_):
     seen = set()
-    was_away = False
-    deadline = time.monotonic() + 60
-    connection = http.client.HTTPSConnection(sys.argv[1], 6443, timeout=20, context=context)
-    while time.monotonic() < deadline:
+    deadline = time.monotonic() + 40
+    connection = http.client.HTTPSConnection(sys.argv[1], 6443, timeout=10, context=context)
+    while 200 not in seen and time.monotonic() < deadline:
         try:
-            connection.request("GET", path, headers={"Authorization": f"Bearer {sys.argv[2]}"})
+            connection.request("GET", "/api", headers={"Authorization": f"Bearer {sys.argv[2]}"})
             response = connection.getresponse()
             response.read()
-        except (OSError, http.client.HTTPException):
-            was_away = True
-            connection.close()
-            continue
-        if was_away:
             seen.add(response.status)
-            if response.status == 200:
-                break
+        except (OSError, http.client.HTTPException):
+            connection.close()
+            time.sleep(0.001)
     return seen
 
 
 with concurrent.futures.ThreadPoolExecutor(8) as pool:
-    print(*sorted(set().union(*pool.map(statuses, ["/api"] * 8))), sep="\n")
+    print(*sorted(set().union(*pool.map(statuses, range(8)))), sep="\n")
