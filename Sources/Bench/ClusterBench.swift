@@ -96,6 +96,11 @@ package struct ClusterBench: Sendable {
                 bound: .atMost(hasWorkers ? 4_000 : 12_000)),
         ]
         for figure in figures { table.append(figure) }
+        guard hasWorkers else { return }
+        table.append(
+            Figure(
+                "        oldest lease of a worker", .seconds, repair.leaseAgeMax.seconds,
+                bound: .atMost(4)))
     }
 
     /// Unlike resident memory, this falls by exactly what is freed.

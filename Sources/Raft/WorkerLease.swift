@@ -8,7 +8,8 @@ package import Base
 /// entry that changes it, and grants nothing for that set.
 package struct WorkerLease: Sendable {
     package enum ServerMessage: Sendable, Equatable {
-        /// The stamp counts once the worker has the log's effects up to the index; 0 is none.
+        /// The stamp begins a lease once the worker has the log's effects up to the index; 0 is
+        /// none. It renews one without them, since no Pod is replaced before its lease has ended.
         case echo(stamp: UInt64, index: UInt64)
         case grant(stamp: UInt64, voters: [MachineName])
     }
@@ -53,16 +54,21 @@ package struct WorkerLease: Sendable {
     ) -> WorkerMessage? {
         switch message {
         case .echo(let stamp, let index):
-            if applied >= index { renew(contacts.time(ofStamp: stamp, at: now)) }
+            if applied >= index || isHeld(at: now) { renew(contacts.time(ofStamp: stamp, at: now)) }
             return .response(stamp: contacts.stamp(at: now))
         case .grant(let stamp, let voters):
-            guard let contact, let lease = configuration.fencingLease, now < contact + lease,
-                let sentAt = contacts.time(ofStamp: stamp, at: now)
-            else { return nil }
+            guard isHeld(at: now), let sentAt = contacts.time(ofStamp: stamp, at: now) else {
+                return nil
+            }
             failsafe.noteGrant(of: server, among: voters, sentAt: sentAt)
             renew(failsafe.contact(with: voters))
             return nil
         }
+    }
+
+    private func isHeld(at now: Instant) -> Bool {
+        guard let contact, let lease = configuration.fencingLease else { return false }
+        return now < contact + lease
     }
 
     private mutating func renew(_ instant: Instant?) {

@@ -28,6 +28,8 @@ package final class ScaleTrial {
         package let load: Load
         /// Revisions of the Store in that time.
         package let writes: Int
+        /// The longest that a worker went without a renewal of its lease.
+        package let leaseAgeMax: Span
     }
 
     /// Each Deployment has so many, a Service, and a namespace of its own.
@@ -119,11 +121,13 @@ package final class ScaleTrial {
         world.crash(number)
         var detection: Span?
         var toldAt: Instant = start
+        var leaseAgeMax: Span = .zero
         let isRepaired: Bool = world.run(within: Self.repairLimit, lookingEach: Self.lookPause) {
             if world.now - toldAt >= .seconds(1) {
                 toldAt = world.now
                 tell("\(progress.unreplaced.count) Pods to go; \(voterStates)")
             }
+            leaseAgeMax = max(leaseAgeMax, oldestWorkerLease)
             guard let leader else { return false }
             if detection == nil, leader.core?.healthIfLive(victim.name) == nil {
                 detection = world.now - start
@@ -142,7 +146,13 @@ package final class ScaleTrial {
         }
         return Repair(
             lostPods: lostPods, detection: detection ?? duration, duration: duration,
-            load: try load(), writes: Int(last.number - revision.number))
+            load: try load(), writes: Int(last.number - revision.number), leaseAgeMax: leaseAgeMax)
+    }
+
+    private var oldestWorkerLease: Span {
+        world.machines.compactMap { node in
+            node.core?.inspect { $0.workerContact }.map { node.clock.local(at: world.now) - $0 }
+        }.max() ?? .zero
     }
 
     private var voterStates: String {
