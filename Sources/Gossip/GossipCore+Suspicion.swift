@@ -157,7 +157,9 @@ extension GossipCore {
         guard members[name]?.isLive == true else { return }
         becomeDead(name, status: .failed, incarnation: incarnation, at: now, into: &out)
         nextReconnectAt = max(nextReconnectAt, now + configuration.reconnectInterval)
-        spread(.failed(name, incarnation: incarnation, accuser: accuser), into: &out)
+        let verdict: Rumor = .failed(name, incarnation: incarnation, accuser: accuser)
+        spread(verdict, into: &out)
+        if !local.isWorker, members[name]?.isWorker == false { tellAllWorkers(verdict, into: &out) }
     }
 
     /// The member said goodbye, or was expelled.

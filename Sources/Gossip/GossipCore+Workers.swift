@@ -139,6 +139,14 @@ extension GossipCore {
         workerNews = StateBuilder(.gossip)
     }
 
+    /// The workers of a server that has failed have nobody to push that news to them.
+    func tellAllWorkers(_ rumor: Rumor, into out: inout Outbox<GossipEffect>) {
+        let payload: [UInt8] = GossipCodec.encode(GossipDatagram(.gossip, rumors: [rumor]))
+        for member in members.sorted where member.isWorker && member.isLive {
+            out.append(.send(to: member.name, address: member.address, payload: payload))
+        }
+    }
+
     func tell(
         _ worker: MachineName, _ rows: [AssignmentEntry], into out: inout Outbox<GossipEffect>
     ) {

@@ -173,6 +173,7 @@ package struct GossipCore: Sendable {
         case .reliable(let from, let payload):
             onReliable(payload, from: from, at: now, into: &out)
         case .compare: startExchange(at: now, into: &out)
+        case .compareWith(let server): sendOffer(to: server, wantsAnswer: true, into: &out)
         }
         deadline = earliestDeadline
         // Costs a sort of all members, so larger meshes are left to the simulator's checker.

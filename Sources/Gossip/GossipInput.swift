@@ -47,4 +47,6 @@ package enum GossipInput: Hashable, Sendable {
     case reliable(from: MachineName, payload: [UInt8])
     /// Compare with a random live peer now rather than at the next interval.
     case compare
+    /// Of a worker: compare with the server that pushes to it from now on.
+    case compareWith(MachineName)
 }

@@ -79,6 +79,13 @@ import Testing
         #expect(pushed)
     }
 
+    @Test mutating func `a server's death is told to workers that it does not feed, too`() {
+        bench.now = bench.now + .seconds(1)
+        let verdict = Rumor.failed(victim, incarnation: 5, accuser: Samples.name("c"))
+        let sent = Bench.sent(bench.hear(from: "c", .gossip, rumors: [verdict]))
+        #expect(sent.filter { $0.to == "w" }.map(\.datagram.rumors) == [[verdict]])
+    }
+
     @Test func `the role is under the certificate's signature`() throws {
         let authority = GossipAuthority.generate()
         func sealer(_ name: String, isWorker: Bool, claims: Bool) -> DatagramSealer {

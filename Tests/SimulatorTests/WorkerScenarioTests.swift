@@ -78,6 +78,19 @@ import Testing
         #expect(world.run(within: .minutes(5)) { servers() == before })
     }
 
+    @Test(arguments: [[1], [1, 2]])
+    func `workers leave a dead server at the verdict, also without a quorum`(dead: [Int]) throws {
+        let cluster = try #require(SimulatedCluster.formed(seed: 918, workers: 12))
+        let world = cluster.world
+        func isFeeding() -> Bool { (3..<15).contains { world.feedServer(of: $0) == 1 } }
+        world.run(for: .minutes(2))
+        try #require(isFeeding())
+        for number in dead { world.crash(number) }
+        try #require(world.run(within: .seconds(3)) { !world.isLive(1, for: 0) })
+        world.run(for: .milliseconds(20))
+        #expect(!isFeeding() && !(3..<15).contains { world.isLive(1, for: $0) })
+    }
+
     @Test func `a restart of its daemon ends nothing`() throws {
         let cluster = try running(seed: 920)
         let before = cluster.world.liveContainerNames

@@ -34,6 +34,9 @@ extension DaemonCore {
     /// The server that keeps this worker's view up to date.
     package var feedServer: MachineName? { worker?.feed.server }
 
+    /// When this worker's lease was last renewed.
+    package var workerContact: Instant? { worker?.lease.contact }
+
     mutating func withFeed(
         at now: Instant, into out: inout Outbox<DaemonEffect>,
         _ body: (inout FeedClient, inout [FeedClient.Effect]) -> Void
@@ -45,7 +48,7 @@ extension DaemonCore {
         for effect in effects {
             switch effect {
             case .send(let name, let message): send(FeedCodec.encode(message), to: name, into: &out)
-            case .connected: stepGossip(.compare, at: now)
+            case .greeted(let server): stepGossip(.compareWith(server), at: now)
             case .apply(let entries, let position): apply(entries, at: position)
             case .respond(let ticket, let result):
                 // A requester hears of the changes first, as on a server.

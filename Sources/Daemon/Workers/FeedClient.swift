@@ -15,8 +15,9 @@ struct FeedClient: Sendable {
         /// One consistent change of the view.
         case apply([FeedBatch.Entry], FeedBatch.Position)
         case respond(Ticket, WorkerResult)
-        /// The server pushes gossip from now on; what the worker has missed must be fetched.
-        case connected
+        /// The server pushes gossip from the hello on, even without a quorum. What the worker has
+        /// missed must be fetched.
+        case greeted(MachineName)
     }
 
     private struct Session: Sendable {
@@ -100,7 +101,7 @@ struct FeedClient: Sendable {
         sendRequests(into: &out)
     }
 
-    /// A new leader renews the lease only when the feed has reached its log.
+    /// A lease that has ended begins again only when the feed has reached the leader's log.
     mutating func hurry(at now: Instant) {
         guard let session, session.isStreaming else { return }
         self.session?.nextPollAt = min(session.nextPollAt, now + pollPeriod / 8)
@@ -129,7 +130,7 @@ struct FeedClient: Sendable {
         let fresh: Session = Session(server: server, number: random.next(), heardAt: now)
         session = fresh
         nextAttemptAt = now + pollPeriod
-        out.append(.send(fresh.server, .hello(session: fresh.number)))
+        out += [.send(server, .hello(session: fresh.number)), .greeted(server)]
     }
 
     mutating func receive(
@@ -144,7 +145,7 @@ struct FeedClient: Sendable {
             }
             session?.heardAt = now
             session?.nextPollAt = now + pollPeriod
-            out += [.send(server, .held(session: current.number, held)), .connected]
+            out.append(.send(server, .held(session: current.number, held)))
         case .batch(current.number, current.batchCount + 1, let batch):
             take(batch, at: now, into: &out)
         case .batch(current.number, (current.batchCount + 1)..., _), .reset(current.number):

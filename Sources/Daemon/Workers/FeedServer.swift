@@ -24,8 +24,8 @@ struct FeedServer: Sendable {
     private var due: Set<MachineName> = []
     /// They outlast sessions, or a worker would begin one for each burst.
     private var budgets: [MachineName: TokenBucket] = [:]
-    /// Digests that wait to be compared with the view.
-    private var held: [MachineName: [HeldDocument]] = [:]
+    /// Digests that wait to be compared with the view, oldest first.
+    private var held: [MachineName: (since: Instant, documents: [HeldDocument])] = [:]
     private var nextSweepAt: Instant = .zero
     private let limits: DaemonLimits
     /// After so long without a message, the worker has gone to another server.
@@ -102,9 +102,12 @@ struct FeedServer: Sendable {
             }
         }
         // One at a time: when a server dies, hundreds come at once, and heartbeats must go on.
-        if let shared, shared.isLoaded, let (name, documents) = held.min(by: { $0.key < $1.key }) {
+        if let shared, shared.isLoaded,
+            let (name, first) = held.min(by: { ($0.value.since, $0.key) < ($1.value.since, $1.key) }
+            )
+        {
             held[name] = nil
-            feeds[name]?.begin(documents, shared, snapshot)
+            feeds[name]?.begin(first.documents, shared, snapshot)
             due.insert(name)
         }
         guard nextSweepAt <= now else { return }
@@ -151,7 +154,7 @@ struct FeedServer: Sendable {
             return out.append(.synchronize(WorkerCall(worker: worker, session: session, number: 0)))
         case .held(let session, let documents):
             guard isCurrent(session, .awaitingHeld, of: worker, into: &out) else { return }
-            held[worker] = documents
+            held[worker] = (now, documents)
         case .poll(let session, let batches, let requests):
             let phase: WorkerFeed.Phase = held[worker] == nil ? .streaming : .awaitingHeld
             guard isCurrent(session, phase, of: worker, into: &out) else { return }

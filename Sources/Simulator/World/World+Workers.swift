@@ -16,6 +16,11 @@ extension World {
         machines[number].core?.inspect { $0.feedServer }.flatMap { numbers[$0] }
     }
 
+    /// Whether the observer's gossip has the node as alive or suspect.
+    package func isLive(_ number: Int, for observer: Int) -> Bool {
+        machines[observer].core?.healthIfLive(machines[number].name) != nil
+    }
+
     /// The keys of all documents that the node holds.
     package func keys(on number: Int) -> [String] {
         machines[number].core?.inspect { $0.store.snapshot.keys.map(\.description) } ?? []
