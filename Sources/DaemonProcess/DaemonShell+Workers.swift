@@ -71,6 +71,14 @@ extension DaemonShell {
                         "remove them; use \"kubectl label\" and \"kubectl taint\", or give them to "
                         + "\"podmesh token create --worker\"", isError: false))
         }
+        let settings: [String] = configuration.clusterSettings.keys.map(\.rawValue).sorted()
+        if !settings.isEmpty {
+            problems.append(
+                HostProblem(
+                    "cluster settings have no effect on a worker: "
+                        + settings.joined(separator: ", "),
+                    fix: "move them to a server's configuration", isError: false))
+        }
         return problems
     }
 }

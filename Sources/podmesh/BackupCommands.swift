@@ -185,7 +185,7 @@ struct BackupCommand: AsyncParsableCommand {
             remark(
                 "Pods wait until their PVCs are restored; \"podmesh doctor\" says what each needs. "
                     + "To add the other machines, run this on them:\n\n")
-            print("    \(join)")
+            printRejoin(join)
         }
     }
 

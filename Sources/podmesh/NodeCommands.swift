@@ -167,7 +167,7 @@ struct RecoverCommand: AsyncParsableCommand {
         let join: String = try await NodeRecovery(configuration.ofServer()) { remark("\($0)\n") }
             .run { if !yes { try confirm() } }
         remark("On each removed node that returns, run \"podmesh reset --force\", and then:\n\n")
-        print("    \(join)")
+        printRejoin(join)
     }
 }
 

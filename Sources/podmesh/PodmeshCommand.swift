@@ -68,3 +68,9 @@ struct CommandFailure: Error, CustomStringConvertible {
 
 /// Tells a person what is no part of the command's output.
 func remark(_ text: String) { FileHandle.standardError.write(Data(text.utf8)) }
+
+/// Prints the command for a cluster's former nodes, among which may be workers.
+func printRejoin(_ command: String) {
+    FileHandle.standardOutput.write(Data("    \(command)\n".utf8))
+    remark("\nThat makes a server. For a worker, use \"podmesh token create --worker\".\n")
+}

@@ -52,7 +52,8 @@ extension JourneyTests {
             }
             try await cluster.shell("machine-2", "podmesh snapshot save /var/lib/last.snapshot")
             try await expectRejection(on: "machine-2", saying: "secrets: \(total)\n")
-            try await cluster.shell("machine-2", "echo y | podmesh recover")
+            let done = try await cluster.shell("machine-2", "echo y | podmesh recover")
+            #expect(done.errors.contains("podmesh token create --worker"), "\(done)")
             #expect(try await secretCount(through: "machine-2") == 10)
             let join = try await cluster.shell("machine-2", "podmesh recover").trimmed
             // Earlier snapshots open without the old state, and there is a new one.

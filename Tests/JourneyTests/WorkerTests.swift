@@ -223,6 +223,19 @@ extension JourneyTests {
             #expect(bad.errors.contains("--node-taint has \"edge\""), "\(bad)")
         }
 
+        @Test func `doctor names the cluster settings that it ignores`() async throws {
+            try await cluster.shell(
+                "machine-2",
+                """
+                echo 'control: {denyServiceExternalIPs: true}' >>/etc/podmesh/config.yaml
+                pkill --oldest --exact podmesh
+                while pgrep --exact podmesh >/dev/null; do sleep 0.1; done
+                podmesh up
+                podmesh doctor | grep 'no effect on a worker: control.denyServiceExternalIPs'
+                sed -i '$d' /etc/podmesh/config.yaml
+                """)
+        }
+
         @Test func `after a power cut it starts its Pods without a server`() async throws {
             try await run("till", on: "machine-2")
             try await run("scale", on: "machine-3")
