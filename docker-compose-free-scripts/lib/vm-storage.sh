@@ -5,6 +5,13 @@
 in_store() { kubectl exec store-0 -- sh -ec "$1"; }
 has_store_on() { kubectl get pod store-0 --output wide | grep " Running .* $1 "; }
 
+# renice_vm N NICENESS: qemu has its own session, which the kernel may schedule as an autogroup.
+renice_vm() {
+    qemu=$(cat "$work/vm-$1/pid")
+    renice --priority "$2" --pgrp "$(ps -o pgid= -p "$qemu" | tr -d ' ')" >/dev/null
+    [ ! -e "/proc/$qemu/autogroup" ] || echo "$2" >"/proc/$qemu/autogroup"
+}
+
 deploy_store() {
     kubectl cordon vm-1 vm-3
     kubectl create --filename - <<END
@@ -64,7 +71,10 @@ test_storage() {
 
     expect "the OSD counts failed reads" on 3 \
         'ceph daemon /run/podmesh/ceph/osd.asok perf dump bluestore | grep \"read_eio'
+    # With a third of two cores, rbd exceeds its time limit beside restic.
+    renice_vm 3 -10
     test_backup
+    renice_vm 3 0
 
     ip link set tap2 nomaster
     await "the volume follows its Pod out of a partition" has_store_on vm-1
