@@ -54,12 +54,15 @@ package struct VolumeArchive: Sendable {
         guard let path = volume.localPath, !claim.isBlock else {
             throw StorageError("the PVC is neither replicated nor a local directory")
         }
-        let node: JSON? = try await client.api.get(ObjectKey(.nodes, name: client.files.node))
-        guard volume.isReachable(from: Node(node ?? [:])) else {
+        let nodes: [Node] = try await client.api.list()
+        let holders: [Node] = nodes.filter { volume.isReachable(from: $0) }
+        if holders.contains(where: { $0.name == client.files.node }) { return path }
+        if let worker = holders.first, holders.allSatisfy(\.isWorker) {
             throw StorageError(
-                "run this on the node that \"kubectl describe pv \(volume.name)\" names")
+                "the PVC is on worker \(worker.name), where export and import do not work; "
+                    + "copy the files in \(path) on that node, or use \"kubectl cp\"")
         }
-        return path
+        throw StorageError("run this on the node that \"kubectl describe pv \(volume.name)\" names")
     }
 
     private func requireUnused() async throws {
@@ -91,8 +94,9 @@ package struct VolumeArchive: Sendable {
         if let replicated = replicated(volume, claim) {
             try await replicated.withSnapshot(pack)
         } else {
+            let path: String = try await localPath(of: volume, claim)
             try await requireUnused()
-            try await pack(localPath(of: volume, claim))
+            try await pack(path)
         }
         try output.sync()
         try Folder.rename(draft, to: file, calls: DiskCalls())
@@ -118,8 +122,8 @@ package struct VolumeArchive: Sendable {
         }
         let volume: PersistentVolume = try await volume()
         if let replicated = replicated(volume, claim) { return try await fill(replicated, claim) }
-        try await requireUnused()
         let path: String = try await localPath(of: volume, claim)
+        try await requireUnused()
         try await execute(["mkdir", "--parents", path])
         guard try Folder.list(path).isEmpty else { throw Self.notEmpty }
         try await unpack(into: path)

@@ -93,6 +93,9 @@ extension JourneyTests {
             try await cluster.onHost("kubectl delete networkpolicy only; kubectl cordon machine-1")
             try await cluster.apply(Cluster.database(replicas: 1))
             _ = try await cluster.runningContainers("app=db", count: 1)
+            let export = try await cluster.inside(
+                "machine-1", "podmesh", "storage", "export", "data-db-0", "/run/db.tar")
+            #expect(export.errors.contains("the PVC is on worker machine-"), "\(export)")
             try await cluster.onHost(
                 "kubectl uncordon machine-1; kubectl delete statefulset,pvc --all")
             try await cluster.waitUntil("test -z \"$(kubectl get pv --output name)\"")
