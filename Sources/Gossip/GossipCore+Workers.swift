@@ -140,10 +140,10 @@ extension GossipCore {
     }
 
     /// The workers of a server that has failed have nobody to push that news to them.
-    func tellAllWorkers(_ rumor: Rumor, into out: inout Outbox<GossipEffect>) {
-        let payload: [UInt8] = GossipCodec.encode(GossipDatagram(.gossip, rumors: [rumor]))
+    mutating func tellAllWorkers(_ rumor: Rumor, into out: inout Outbox<GossipEffect>) {
+        let encoded: [UInt8] = GossipCodec.encode(rumor)
         for member in members.sorted where member.isWorker && member.isLive {
-            out.append(.send(to: member.name, address: member.address, payload: payload))
+            send(.gossip, to: member.name, address: member.address, first: [encoded], into: &out)
         }
     }
 

@@ -51,6 +51,11 @@ struct FeedServer: Sendable {
         return feeds.isEmpty ? nil : nextSweepAt
     }
 
+    private var longestWaiting: MachineName? {
+        let earliest: Instant? = held.values.map(\.since).min()
+        return held.filter { $0.value.since == earliest }.keys.min()
+    }
+
     func mirrorCount(of worker: MachineName) -> Int { feeds[worker]?.mirrorCount ?? 0 }
 
     // MARK: The Store
@@ -102,11 +107,9 @@ struct FeedServer: Sendable {
             }
         }
         // One at a time: when a server dies, hundreds come at once, and heartbeats must go on.
-        if let shared, shared.isLoaded,
-            let (name, first) = held.min(by: { ($0.value.since, $0.key) < ($1.value.since, $1.key) }
-            )
+        if let shared, shared.isLoaded, let name = longestWaiting,
+            let first = held.removeValue(forKey: name)
         {
-            held[name] = nil
             feeds[name]?.begin(first.documents, shared, snapshot)
             due.insert(name)
         }
