@@ -11,6 +11,7 @@ import Testing
     private var clients = LocalClients()
     private var pool = PoolContents.of([:])
     private var ceph: CephState? = state("uuu")
+    private var isViewStale = false
 
     init() {
         (view.isCurrent, view.hasLeader, view.alive) = (true, true, ["n0", "n1", "n2"])
@@ -39,6 +40,8 @@ import Testing
                 case .listImages: result = .success(.images(pool))
                 case .inspectCeph:
                     result = ceph.map { .success(.ceph($0)) } ?? .failure(StorageError("timeout"))
+                case .write where isViewStale:
+                    result = .failure(StorageError("modified", isConflict: true))
                 default: if !done.contains(action) { done.append(action) }
                 }
                 inputs.append(.finished(ticket, result))
@@ -72,7 +75,21 @@ import Testing
         ceph = state("uud", isSettled: false)
         #expect(actions() == [])
         ceph?.addGroups(["pgs": [["pg": "1.0"]]], of: 1)
-        #expect(actions() == [.holdDown(osd: 2), .purge(osd: 2)])
+        #expect(actions().dropFirst() == [.holdDown(osd: 2), .purge(osd: 2)])
+    }
+
+    @Test(arguments: [StorageMember.Stage.requested, .approved])
+    mutating func `a removal that may have been cancelled changes nothing in Ceph`(
+        _ removal: StorageMember.Stage
+    ) {
+        view.cluster = .of(4)
+        view.cluster?["n3"]?.removal = removal
+        view.cluster?["n3"]?.remover = "n1"
+        ceph = state("uuuu")
+        ceph?.addGroups(["pgs": [["pg": "1.0"]]], of: 1)
+        #expect(actions().contains(removal == .requested ? .markOut(osd: 3) : .purge(osd: 3)))
+        isViewStale = true
+        #expect(actions() == [])
     }
 
     @Test mutating func `a retiring node stays until its OSD has given up every copy`() {

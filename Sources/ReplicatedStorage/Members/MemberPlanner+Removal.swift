@@ -6,7 +6,8 @@ import Objects
 ///     requested or forced ──its copies are not needed──► approved ─┐
 ///     lost ────────────────────────────────────────────────────────┴─► dropped from Ceph ──► gone
 ///
-/// No OSD is dropped unless the others are seen to hold every placement group.
+/// No OSD is dropped unless the others are seen to hold every placement group. An empty write comes
+/// before each change to Ceph, and fails if the removal has been cancelled meanwhile.
 extension MemberPlanner {
     func removeOthers() throws(MemberStep) {
         if view.isCurrent, stored == nil, local.goal?.isLeave == true {
@@ -40,7 +41,7 @@ extension MemberPlanner {
             if let osd, osd.isIn {
                 throw .run(
                     "Moving the copies of \(member.name) to other nodes.",
-                    [.markOut(osd: osd.number)])
+                    [.write(cluster.write([])), .markOut(osd: osd.number)])
             }
             // An OSD gives a placement group up only when all its new holders have the data.
             guard osd?.groups?.isEmpty == true else { throw moving }
@@ -82,10 +83,10 @@ extension MemberPlanner {
                         + "enable\" on a node that was given up. If no copy is left, run \"podmesh "
                         + "storage recover --start-over\"")
             }
-            throw .run(
-                text,
+            let changes: [StorageAction] =
                 monitors.map(StorageAction.removeMonitor)
-                    + osds.flatMap { [.holdDown(osd: $0), .purge(osd: $0)] })
+                + osds.flatMap { [.holdDown(osd: $0), .purge(osd: $0)] }
+            throw .run(text, [.write(cluster.write([]))] + changes)
         }
         throw .run(text, state.poolChanges + [.write(cluster.write([], removing: names))])
     }

@@ -135,7 +135,10 @@ package struct StorageSimulation {
     private mutating func cancelRemoval(of index: Int, isForced: Bool) {
         let (name, isLate): (String, Bool) = (world.nodes[index].name, world.random.chance(0.5))
         disable(index, isForced: isForced)
-        wait("the removal is recorded") { $0.api.view.cluster?[name]?.removal != nil }
+        // A forced one can be complete within the same second.
+        wait("the removal is recorded") {
+            $0.api.view.cluster?[name].map { $0.removal != nil } ?? true
+        }
         if isLate {
             wait("the removal is approved") { $0.api.view.cluster?[name]?.isGivenUp != false }
         }
