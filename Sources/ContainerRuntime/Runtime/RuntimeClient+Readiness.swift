@@ -28,6 +28,16 @@ extension RuntimeClient {
         }
     }
 
+    /// Whether containerd responds, but has not loaded its CRI plugin.
+    package func lacksCRI() async -> Bool {
+        do {
+            _ = try await runtime.version(.init(), options: .within(.now + .seconds(5)))
+            return false
+        } catch {
+            return (error as? RPCError)?.code == .unimplemented
+        }
+    }
+
     /// What the runtime says that it can do; nil while it does not answer.
     package func features() async -> RuntimeFeatures? {
         let answer = try? await connection.call(

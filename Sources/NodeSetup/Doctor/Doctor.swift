@@ -184,22 +184,16 @@ package struct Doctor: Sendable {
     }
 
     private func systemRuntime() async -> [HostProblem] {
-        let found: (RuntimeSettings, String)? = try? await RuntimeClient.connected(
-            to: configuration
-        ) {
-            guard let settings = await $0.readSettings(), let version = await $0.version()
-            else { return nil }
-            return (settings, version)
+        var found: (RuntimeSettings, String)?
+        // On a busy machine, a request can time out.
+        for _ in 1...3 where found == nil {
+            found = try? await RuntimeClient.connected(to: configuration) {
+                guard let settings = await $0.readSettings(), let version = await $0.version()
+                else { return nil }
+                return (settings, version)
+            }
         }
-        guard let (settings, version) = found else {
-            return [
-                HostProblem(
-                    "no CRI service at \(configuration.containerRuntime.endpoint); Docker's build "
-                        + "of containerd disables it",
-                    fix: "sed -i '/^disabled_plugins.*\"cri\"/d' /etc/containerd/config.toml && "
-                        + "systemctl restart containerd")
-            ]
-        }
+        guard let (settings, version) = found else { return [await unusableRuntime()] }
         var problems: [HostProblem] =
             Self.problems(ofContainerd: Programs.version(in: version))
             + settings.problems(containerd: version) + cni(read: settings.cniConfigurationDirectory)
@@ -210,6 +204,22 @@ package struct Doctor: Sendable {
                     fix: "editor /etc/containerd/config.toml", isError: false))
         }
         return problems
+    }
+
+    private func unusableRuntime() async -> HostProblem {
+        let endpoint: String = configuration.containerRuntime.endpoint
+        let lacksCRI: Bool? = try? await RuntimeClient.connected(to: configuration) {
+            await $0.lacksCRI()
+        }
+        guard lacksCRI == true else {
+            return HostProblem(
+                "the container runtime does not respond at \(endpoint)",
+                fix: "systemctl start containerd, or see journalctl --unit containerd")
+        }
+        return HostProblem(
+            "no CRI service at \(endpoint); Docker's build of containerd disables it",
+            fix: "sed -i '/^disabled_plugins.*\"cri\"/d' /etc/containerd/config.toml && "
+                + "systemctl restart containerd")
     }
 
     /// The runtime uses the first file of its directory.
