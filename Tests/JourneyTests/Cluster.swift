@@ -23,10 +23,10 @@ struct Cluster: Sendable {
     /// Three nodes from the package, with a registry.
     static let installed = Cluster(
         of: 3, in: "installed", networks: ["172.30.90"], option: "--installed")
-    /// The same, to lose their quorum.
+    /// The same and a worker, to lose their quorum.
     static let recovered = Cluster(
-        of: 3, in: "recovered", networks: ["172.30.95"], option: "--installed")
-    /// The same, for the guides' procedures.
+        of: 4, in: "recovered", networks: ["172.30.95"], option: "--installed", servers: 3)
+    /// Three nodes from the package, for the guides' procedures.
     static let guided = Cluster(
         of: 3, in: "guided", networks: ["172.30.102"], option: "--installed")
     /// The same, to lose nodes under applications.

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension JourneyTests {
-    /// All three nodes of a young cluster lose power, and one boots.
+    /// The three servers and the worker of a young cluster lose power, and one server boots.
     @Suite(.serialized, .running(.recovered)) struct Recovery {
         let cluster = Cluster.recovered
 
@@ -52,6 +52,7 @@ extension JourneyTests {
             }
             try await cluster.shell("machine-2", "podmesh snapshot save /var/lib/last.snapshot")
             try await expectRejection(on: "machine-2", saying: "secrets: \(total)\n")
+            try await expectRejection(on: "machine-2", saying: "machine-1, machine-3, machine-4.")
             let done = try await cluster.shell("machine-2", "echo y | podmesh recover")
             #expect(done.errors.contains("podmesh token create --worker"), "\(done)")
             #expect(try await secretCount(through: "machine-2") == 10)

@@ -21,6 +21,7 @@ package struct DiskRecovery {
         /// Numbers of objects by resource.
         package let counts: [String: Int]
         package let otherNodes: [MachineName]
+        /// Of servers only.
         package let otherAddresses: [String]
         /// Such a node is its own quorum.
         package let isOnlyVoter: Bool
@@ -45,14 +46,15 @@ package struct DiskRecovery {
     package func preview() throws(ShellError) -> Preview {
         let state: StoredState = try StoredState.read(path)
         let others: [MachineName] = state.members.map(\.name).filter { $0 != configuration.name }
+        let identities: IdentityBook = IdentityBook(state.store.snapshot)
         return Preview(
             revision: state.store.revision.number,
             counts: state.store.snapshot.keys.reduce(into: [:]) {
                 $0[$1.resource, default: 0] += 1
             },
-            otherNodes: others, otherAddresses: others.compactMap(state.address),
+            otherNodes: others + identities.workers, otherAddresses: others.compactMap(state.address),
             isOnlyVoter: state.metadata.membership.allVoters == [configuration.name],
-            trust: TrustUpdate(IdentityBook(state.store.snapshot), savedGeneration: 0))
+            trust: TrustUpdate(identities, savedGeneration: 0))
     }
 
     /// Waits for a daemon that is stopping.
