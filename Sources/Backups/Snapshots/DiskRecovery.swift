@@ -52,7 +52,8 @@ package struct DiskRecovery {
             counts: state.store.snapshot.keys.reduce(into: [:]) {
                 $0[$1.resource, default: 0] += 1
             },
-            otherNodes: others + identities.workers, otherAddresses: others.compactMap(state.address),
+            otherNodes: others + identities.workers,
+            otherAddresses: others.compactMap(state.address),
             isOnlyVoter: state.metadata.membership.allVoters == [configuration.name],
             trust: TrustUpdate(identities, savedGeneration: 0))
     }
