@@ -23,6 +23,15 @@ import Testing
         #expect(cluster.settle(), "\(cluster.pending)")
     }
 
+    @Test func `no node joins while only workers run`() throws {
+        let cluster = try #require(SimulatedCluster.formed(seed: 31, machines: 1, workers: 2))
+        cluster.world.crash(0)
+        #expect(cluster.world.join() == nil)
+        cluster.world.boot(0)
+        #expect(cluster.world.join() != nil)
+        #expect(cluster.settle(), "\(cluster.pending)")
+    }
+
     @Test func `a dead voter is replaced by the learner, once`() throws {
         let cluster = try #require(SimulatedCluster.formed(seed: 32, machines: 4))
         #expect(cluster.world.voters.count == 3)

@@ -7,11 +7,13 @@ import Raft
 
 /// Machines that join, leave, and take the place of others.
 extension World {
-    /// A new machine joins through those that run; nil when none does, or there is no room.
+    /// A new machine joins through a server, whose response lists the running nodes; nil when no
+    /// server of the cluster runs, or there is no room.
     @discardableResult
     package func join() -> Int? {
         let seeds = running.map { seed(machines[$0]) }
-        guard !seeds.isEmpty, let machine = addMachine() else { return nil }
+        let hasServer: Bool = machines.contains { $0.isRunning && !$0.isWorker && !$0.isBarred }
+        guard hasServer, let machine = addMachine() else { return nil }
         machine.seeds = seeds
         trace.note("joins", machine.name.text, at: now)
         boot(machine.number)
