@@ -12,4 +12,9 @@ import Testing
         }
         #expect(seen == Set(StorageSimulation.Event.allCases))
     }
+
+    @Test func `an event's commands wait for the end of a partition`() {
+        var simulation = StorageSimulation(seed: 1_798_662_757)
+        #expect(simulation.run() == nil)
+    }
 }

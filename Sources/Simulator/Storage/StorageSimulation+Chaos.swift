@@ -91,6 +91,7 @@ extension StorageSimulation {
         if world.nodes.contains(where: { $0.core == nil && $0.bootAt != .distantFuture }) {
             return "a node is off"
         }
+        if world.nodes.indices.contains(where: world.isIsolated) { return "a node is partitioned" }
         guard let cluster = view.cluster else {
             return world.nodes.contains { $0.cluster != nil } ? "storage is not gone" : nil
         }
