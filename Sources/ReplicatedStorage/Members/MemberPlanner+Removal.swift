@@ -7,7 +7,7 @@ import Objects
 ///     lost ────────────────────────────────────────────────────────┴─► dropped from Ceph ──► gone
 ///
 /// No OSD is dropped unless the others are seen to hold every placement group. An empty write comes
-/// before each change to Ceph, and fails if the removal has been cancelled meanwhile.
+/// before an OSD is marked out or dropped, and fails if the removal has been cancelled meanwhile.
 extension MemberPlanner {
     func removeOthers() throws(MemberStep) {
         if view.isCurrent, stored == nil, local.goal?.isLeave == true {
