@@ -89,7 +89,6 @@ package struct DaemonRunner: Sendable {
         if !shell.isWorker { await listenAsKubelet(front, trust, apiLoops, logger) }
         try await startDNS(shell, on: apiLoops.next())
         network.prepare(onRulesLost: shell.dns.restoreRules)
-        network.holdVirtualAddress(false)
         let networkWatch: NetworkWatch = NetworkWatch(configuration, shell)
         await networkWatch.report()
         await enter(shell, identity)

@@ -87,6 +87,8 @@ package final class MachineNetwork: Sendable {
             attempt { () throws(ShellError) in try routes.restore() }
             repair([.firewall, .hostPorts])
             health.start()
+            // Removes one that the last daemon left, unless the core has taken it meanwhile.
+            if !virtualAddress.isEmpty { updateVirtualAddress(isNews: false) }
             restoreLater()
         }
     }

@@ -2,6 +2,7 @@
 of processes and logs, a registry with TLS; and what a disk or a socket that fails does to them."""
 import contextlib
 import json
+import socket
 
 import yaml
 
@@ -175,17 +176,35 @@ def pods_outlast_the_runtimes_socket():
     start("lasting", shell("main", SLEEP), tolerations=[{"operator": "Exists"}])
     wait("lasting")
     running = container("lasting")["containerID"]
-    socket = "/run/containerd/containerd.sock"
-    MACHINE.run(f"mv {socket} {socket}.away")
+    path = "/run/containerd/containerd.sock"
+    MACHINE.run(f"mv {path} {path}.away")
     try:
         MACHINE.restart_daemon()
         eventually("the Node says why", lambda: readiness()["status"] == "False"
                    and "container runtime" in readiness()["message"])
     finally:
-        MACHINE.run(f"mv {socket}.away {socket}")
+        MACHINE.run(f"mv {path}.away {path}")
     eventually("it is back", lambda: readiness()["status"] == "True")
     wait("lasting")
     expect(container("lasting")["containerID"] == running)
+
+
+@check
+def the_virtual_address_survives_a_slow_start():
+    """A holder of DNS sockets that stays silent delays the start; requests elect the node."""
+    def starts():
+        return int(MACHINE.run("grep --count ' serves https:' /var/log/podmesh.log"))
+
+    before = starts()
+    with socket.socket(socket.AF_UNIX) as holder:
+        holder.bind(f"/proc/{MACHINE.record()['pid']}/root/run/podmesh/dns.sock")
+        holder.listen()
+        MACHINE.restart_daemon()
+        eventually("the start is complete", lambda: starts() > before)
+    # Network changes are made in order, so this one comes after those of the start.
+    MACHINE.run("nft delete table ip podmesh")
+    eventually("the rules are restored", lambda: MACHINE.run("nft list table ip podmesh"))
+    kubectl("get", "nodes")
 
 
 @check
