@@ -247,11 +247,13 @@ struct Cluster: Sendable {
     }
 
     /// The IDs of a machine's containers as containerd itself tells, sandboxes too.
-    func containers(of name: String) async throws -> Set<String> {
+    /// - Parameter pods: if any, only their containers.
+    func containers(of name: String, inPods pods: [PodState] = []) async throws -> Set<String> {
+        let filters = pods.map { #"labels."io.kubernetes.pod.uid"==\#($0.metadata.uid)"# }
         let answer = try await Command(arguments: [
             "ctr", "--address", try machine(name).containerd, "--namespace", "k8s.io",
             "containers", "list", "--quiet",
-        ]).run()
+        ] + filters).run()
         guard answer.succeeded else { throw Failed("\(answer)") }
         return Set(answer.lines)
     }

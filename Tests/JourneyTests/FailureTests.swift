@@ -119,11 +119,13 @@ extension JourneyTests {
         @Test func `Pods outlive the daemon, untouched`() async throws {
             let before = try await cluster.deployWeb().sorted { $0.name < $1.name }
             for name in cluster.names {
-                let containers = try await cluster.containers(of: name)
+                // A slow restart counts as a node failure, and replacements may start anywhere.
+                let containers = try await cluster.containers(of: name, inPods: before)
+                #expect(containers.count >= 2 * before.count { $0.node == name })
                 try await cluster.restartDaemon(of: name)
-                // Those of Pods that earlier tests ended may still go.
-                let new = try await cluster.containers(of: name).subtracting(containers)
-                #expect(new.isEmpty)
+                // Those that ended in earlier tests may still go.
+                let now = try await cluster.containers(of: name, inPods: before)
+                #expect(now.isSubset(of: containers), "on \(name)")
             }
             let after = try await cluster.runningWeb().sorted { $0.name < $1.name }
             #expect(after.map(\.metadata.uid) == before.map(\.metadata.uid))
