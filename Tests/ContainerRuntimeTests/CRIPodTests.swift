@@ -45,6 +45,8 @@ import Testing
         }
         let notice = try #require(await notices.first { $0.kind == .exited(code: 33) })
         isTold.withLockedValue { $0 = true }
+        // The exit event can precede the start's response; until then the CRI reports "created".
+        try await ends.value
         let id = notice.id
         var state = try #require(try await pod.state(of: id))
         // On a busy machine the runtime's own word may come a little later.
@@ -53,7 +55,6 @@ import Testing
         #expect(state.exitCode == 33)
         #expect(state.reason == "Error")
         #expect(state.finishedAt != nil)
-        try await ends.value
         try await pod.remove()
     }
 

@@ -39,4 +39,17 @@ import Testing
         world.run(for: .seconds(6))
         #expect(world.status(of: "web", in: "web")?["lastState"]?["terminated"]?["exitCode"] == 1)
     }
+
+    @Test func `an exit event before the start's response delays the status by one list`() throws {
+        let world = World { $0.limits.quietRelistFactor = 5 }
+        world.run(for: .seconds(60))
+        world.apply(makePod())
+        for _ in 0..<1_000 where world.created.isEmpty { world.run(for: .milliseconds(1)) }
+        try #require(world.runtime.containers["c2"]?.state.phase == .created)
+        world.send(.containerExited(id: "c2"))
+        for _ in 0..<1_000 where world.starts.isEmpty { world.run(for: .milliseconds(1)) }
+        world.runtime.end("c2", exitCode: 33, world.wall)
+        world.run(for: .milliseconds(1_500))
+        #expect(world.status(of: "web", in: "web")?["lastState"]?["terminated"]?["exitCode"] == 33)
+    }
 }
