@@ -40,9 +40,10 @@ import Testing
         #expect(world.status(of: "web", in: "web")?["lastState"]?["terminated"]?["exitCode"] == 1)
     }
 
-    @Test func `an exit event before the start's response delays the status by one list`() throws {
+    @Test(arguments: 60..<65 as Range<Int64>)
+    func `an exit before the start's response is found by the next list`(second: Int64) throws {
         let world = World { $0.limits.quietRelistFactor = 5 }
-        world.run(for: .seconds(60))
+        world.run(for: .seconds(second))
         world.apply(makePod())
         for _ in 0..<1_000 where world.created.isEmpty { world.run(for: .milliseconds(1)) }
         try #require(world.runtime.containers["c2"]?.state.phase == .created)
