@@ -67,6 +67,8 @@ link_containerd() {
 # power_off NAME: kill -9 of the first process; the kernel ends all the others with it. Returns when
 # none of them is left to write to the disk or to hold a control group.
 power_off() {
+    # The kernel closes the connections of killed processes, which a machine without power cannot.
+    pull_cable "$1"
     if pid=$(pid_of "$1"); then end_volume_clients "$pid" && kill -KILL "$pid"; fi
     while [ -n "$(processes_of "$1")" ]; do
         signal_all "$1" KILL

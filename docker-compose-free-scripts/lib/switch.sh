@@ -44,6 +44,9 @@ plug() {
         ip route add default via ${address%.*}.1"
 }
 
+# pull_cable NAME: no packet passes any more. Unlike unplug, it leaves the machine its eth0.
+pull_cable() { ip link set "$(port_of "$1")" down 2>/dev/null || true; }
+
 unplug() { ip link delete "$(port_of "$1")" 2>/dev/null || true; }
 
 # partition_ports NAME…: these machines reach each other and the host, but no other machine.
