@@ -3,7 +3,10 @@
 is_member() { [ -e "$state/machines/$1/disk/etc/podmesh/member" ]; }
 
 # The machine's daemon starts as soon as this file is there, and whenever the machine starts.
-become_member() { touch "$state/machines/$1/disk/etc/podmesh/member"; }
+become_member() {
+    touch "$state/machines/$1/disk/etc/podmesh/member"
+    sync "$state/machines/$1/disk/etc/podmesh"
+}
 
 # A member whose processes run; those of a paused machine do not.
 answers() {

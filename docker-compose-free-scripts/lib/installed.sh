@@ -32,6 +32,7 @@ install_cluster() {
         mirror_settings >"$state/machines/$name/disk/etc/podmesh/registries.yaml"
         in_machine "$name" dpkg --install --no-triggers "$root"/.build/packages/*.deb \
             >"$log" 2>&1 || fail "$name: $(cat "$log")"
+        sync_loop_disk "$state/machines/$name/disk"
         ! is_to_be_worker "$name" || command=$(in_machine "$1" podmesh token create --worker)
         command=$(in_machine "$name" sh -c "$command" 2>>"$log") || fail "$name: $(cat "$log")"
     done

@@ -14,3 +14,55 @@ end_volume_clients() {
     while pkill -KILL --ns "$1" --nslist pid --full ^qemu-storage-daemon; do sleep 0.05; done
     for loop in $loops; do losetup --detach "$loop" || true; done
 }
+
+# With PODMESH_DISKS=loop, a new machine's disk is an ext4 of its own, in the file DISK.img. These
+# functions take the disk's directory, and do nothing for other disks.
+
+# make_loop_disk DISK TREE: moves the tree's files into the file system.
+make_loop_disk() {
+    [ "${PODMESH_DISKS:-}" = loop ] || return 0
+    rm -f "$1.img"
+    mkfs.ext4 -q -J size=16 -d "$2" "$1.img" 16G >/dev/null
+    remove_tree "$2"
+    mkdir "$2"
+}
+
+# The options turn off what ext4 does for programs that forget to sync: it commits its journal every
+# five seconds, and writes out a file that replaces another.
+mount_loop_disk() {
+    [ -e "$1.img" ] || return 0
+    mountpoint --quiet "$1" || mount -o loop,commit=300,noauto_da_alloc,noinit_itable "$1.img" "$1"
+}
+
+sync_loop_disk() { [ ! -e "$1.img" ] || sync --file-system "$1"; }
+
+unmount_loop_disk() {
+    [ -e "$1.img" ] && mountpoint --quiet "$1" || return 0
+    umount --lazy "$1"
+    # Machines that started later have copies of the mount, which go with its directory.
+    rmdir "$1"
+    mkdir "$1"
+}
+
+# halt_loop_disk DISK: from now on no write reaches the device. This must precede the end of the
+# machine's processes, because the kernel syncs the disk when it unmounts their overlays.
+halt_loop_disk() {
+    [ -e "$1.img" ] && mountpoint --quiet "$1" || return 0
+    # This is EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH. The check of the device keeps it
+    # from the host's own file system.
+    perl -e '
+        my ($path, $device, $flags) = (@ARGV, pack("L", 2));
+        open(my $disk, "<", $path) or die "cannot open $path: $!\n";
+        -b $device && (stat $disk)[0] == (stat $device)[6] or die "$path is not on its device\n";
+        ioctl($disk, 0x8004587D, $flags) or die "cannot halt $path: $!\n";
+    ' "$1" "$(losetup --noheadings --output NAME --associated "$1.img")"
+}
+
+# copy_loop_disk DISK: replaces a halted disk with a copy of its device, which has no page cache.
+copy_loop_disk() {
+    [ -e "$1.img" ] || return 0
+    cp --sparse=always "$1.img" "$1.copy"
+    unmount_loop_disk "$1"
+    mv "$1.copy" "$1.img"
+    mount_loop_disk "$1"
+}

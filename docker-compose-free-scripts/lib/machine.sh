@@ -3,7 +3,7 @@
 # make_disk NAME: what stays when the machine loses power. Made once.
 make_disk() {
     disk=$state/machines/$1/disk
-    [ -d "$disk" ] && return 0
+    [ ! -d "$disk" ] || { mount_loop_disk "$disk"; return; }
     new=$disk.new
     remove_tree "$new"
     mkdir -p "$new/var/lib/podmesh" "$new/var/log"
@@ -20,7 +20,9 @@ make_disk() {
     # switch can, and where there is none the answer is an immediate refusal.
     printf 'nameserver %s.1\n' "$network" >"$new/etc/resolv.conf"
     tr -d - </proc/sys/kernel/random/uuid >"$new/etc/machine-id"
+    make_loop_disk "$disk" "$new"
     mv "$new" "$disk"
+    mount_loop_disk "$disk"
 }
 
 # power_on NAME: the first process starts, and with it containerd and (once the machine is a
@@ -31,6 +33,7 @@ power_on() {
     rm -f "$folder/pid" "$folder/plugged"
     cp "$scripts/lib/containerd.toml" "$folder/disk/etc/containerd/config.toml"
     is_installed "$1" || cp "$configs/$1.yaml" "$folder/disk/etc/podmesh/config.yaml"
+    sync_loop_disk "$folder/disk"
     remove_cgroup "$1"
     make_cgroup "$1"
     # unshare waits outside of the machine and reaps its first process, so that no zombie keeps
