@@ -100,6 +100,7 @@ package struct VolumeArchive: Sendable {
         }
         try output.sync()
         try Folder.rename(draft, to: file, calls: DiskCalls())
+        try Folder.syncName(of: file)
     }
 
     private func replicated(_ volume: PersistentVolume, _ claim: VolumeClaim) -> ReplicatedVolume? {

@@ -65,6 +65,10 @@ package struct Kubeconfig: Sendable {
         let handle = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
         do {
             try handle.write(contentsOf: Data(yaml.utf8))
+            guard found.st_mode & S_IFMT == S_IFREG else { return }
+            try handle.synchronize()
+            // The directory of a path such as /dev/fd/1 cannot be synced.
+            try? Folder.syncName(of: path)
         } catch {
             throw ShellError(
                 .inputOutput, "write the kubeconfig \(path)", underlying: "\(error)")

@@ -66,6 +66,7 @@ struct CredentialWatch: Sendable {
         try side.write(Array(file.text.utf8))
         try side.sync()
         try Folder.rename("\(path).new", to: path, calls: DiskCalls())
+        try Folder.syncName(of: path)
         shell.logger.info("renewed \(path)")
     }
 

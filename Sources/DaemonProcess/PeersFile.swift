@@ -2,6 +2,7 @@ import Base
 import Dispatch
 import Foundation
 package import Gossip
+import HostSystem
 import NIOConcurrencyHelpers
 package import PKI
 
@@ -35,6 +36,7 @@ package final class PeersFile: Sendable {
             let seeds = members.filter { $0.status != .left }.map(IdentityDirectory.Seed.init)
             guard let data = try? JSONEncoder().encode(seeds) else { return }
             try? data.write(to: URL(fileURLWithPath: path), options: .atomic)
+            try? Folder.syncName(of: path)
         }
     }
 }

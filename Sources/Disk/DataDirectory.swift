@@ -90,6 +90,7 @@ package final class DataDirectory {
                 throw .system("move \(path)/\(name) to \(old)")
             }
         }
+        for directory in [old, path] { try Folder.sync(directory, calls: DiskCalls()) }
         return old
     }
 

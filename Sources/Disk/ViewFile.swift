@@ -40,6 +40,7 @@ package struct ViewFile: Sendable {
                 try writer.write(bytes)
                 try writer.finish()
                 try Folder.rename("\(path).tmp", to: path, calls: DiskCalls())
+                try Folder.syncName(of: path)
                 completion(.success(bytes.count))
             } catch {
                 completion(.failure(error))

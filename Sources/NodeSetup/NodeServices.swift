@@ -61,6 +61,8 @@ struct NodeServices: Sendable {
         if Systemd.isRunning {
             try SystemCommand.run(
                 "systemctl", ["enable", "--now", service.unit], limit: .minutes(10))
+            // systemctl does not sync the link that starts the unit at the next boot.
+            try Folder.syncFileSystem(of: "/etc/systemd")
         } else if !isRunning(service.pattern) {
             let variables: [String: String] = ProcessInfo.processInfo.environment
             try DetachedProcess.start(

@@ -86,8 +86,9 @@ package struct NodeUp: Sendable {
     func start(_ configuration: MachineConfiguration) async throws -> String {
         try await startServices(configuration)
         let administration: ClusterAdministration = .init(configuration: configuration)
-        if access(Self.kubeconfigPath, F_OK) != 0 {
-            try writePrivately(try await administration.kubeconfig(), to: Self.kubeconfigPath)
+        // Earlier versions did not sync it, so a power cut may have left it empty.
+        if (try? SystemFile.bytes(of: Self.kubeconfigPath))?.isEmpty ?? true {
+            try writeDurably(try await administration.kubeconfig(), to: Self.kubeconfigPath)
         }
         let next: JoinToken = try await administration.createToken(lifetimeSeconds: 24 * 3_600)
         say(
@@ -168,6 +169,7 @@ package struct NodeUp: Sendable {
             atPath: directory, withIntermediateDirectories: true)
         try Folder.replace(
             url.lastPathComponent, in: directory, with: [Array(text.utf8)], calls: DiskCalls())
+        try Folder.syncName(of: directory)
     }
 
     private func enterCluster(_ configuration: MachineConfiguration) async throws {

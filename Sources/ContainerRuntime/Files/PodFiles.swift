@@ -2,6 +2,7 @@ import Base
 import Glibc
 import HostSystem
 import Kubelet
+import Objects
 
 /// Folders and files of Pods. Everything here blocks and belongs on a thread for that.
 enum PodFiles {
@@ -42,6 +43,7 @@ enum PodFiles {
             try makeDirectories(parent(of: path), mode: 0o755)
             try write(content, to: path + ".new", mode: 0o600, isSynced: true)
             guard rename(path + ".new", path) == 0 else { throw SystemError("write \(path)") }
+            try Folder.syncName(of: path)
         case .touch(let path, let mode):
             try makeDirectories(parent(of: path), mode: 0o755)
             try touch(path, mode: mode)
@@ -92,6 +94,16 @@ enum PodFiles {
         try setGroup(fresh, group)
         try setMode(fresh, group == nil ? 0o777 : 0o2777)
         guard rename(fresh, path) == 0 else { throw SystemError("create directory \(path)") }
+        try syncIfLocalVolume(path)
+    }
+
+    /// A Pod cannot sync the name of its volume, and nobody would remove a volume again that came
+    /// back after its PersistentVolume was deleted. A Pod's own directories need no such wait.
+    static func syncIfLocalVolume(_ path: String) throws {
+        let name: Substring = path.splitBytes(separator: "/").last ?? ""
+        guard name.hasBytePrefix(LocalProvisioner.volumePrefix), access(parent(of: path), F_OK) == 0
+        else { return }
+        try Folder.syncName(of: path)
     }
 
     /// Mounts a file system in memory, with the first options that the kernel takes. As everywhere
