@@ -58,6 +58,9 @@ struct RuntimeWatch: Sendable {
                 FileSystemHealth.readOnly(configuration.writtenDirectories)
                 + FileSystemHealth.full(["/run"]) + (await shell.readinessProblems)
             report(current + problems + sandboxProblems.withLockedValue { $0 }, &reported)
+            if isReady, let failure = await recoverImages(&reported) {
+                (isReady, message) = (false, failure)
+            }
             if isReady, sandboxWatch == nil {
                 await importImages(&reported)
                 sandboxWatch = Task { await watchSandboxImage() }
@@ -152,6 +155,20 @@ struct RuntimeWatch: Sendable {
         }
     }
 
+    /// The kubelet starts no Pod until this has succeeded once. Returns why it has not.
+    private func recoverImages(_ reported: inout Reported) async -> String? {
+        do {
+            try await DurableImages.start(
+                on: shell.runtime, dataDirectory: configuration.dataDirectory, shell.logger
+            ) {
+                report(isReady: false, "checking images that were not synced", &reported)
+            }
+            return nil
+        } catch {
+            return "cannot check the runtime's images: \(error)"
+        }
+    }
+
     /// New Pods wait meanwhile, instead of failing to pull.
     private func importImages(_ reported: inout Reported) async {
         let bundled: [String] = configuration.hasOwnContainerd ? [Installation.imageDirectory] : []
@@ -159,7 +176,7 @@ struct RuntimeWatch: Sendable {
             directories: bundled + [configuration.imageDirectory])
         guard !archives.pending.isEmpty else { return }
         report(isReady: true, "importing image archives", &reported)
-        try? await onBlockingThread { archives.importPending(with: shell.runtime, shell.logger) }
+        await archives.importPending(with: shell.runtime, shell.logger)
     }
 
     private func report(isReady: Bool, _ message: String, _ reported: inout Reported) {

@@ -55,6 +55,7 @@ package struct NodeReset: Sendable {
             GuardFile(dataDirectory: configuration.dataDirectory).path, ImageArchives.record,
             AdministrationClient(configuration: configuration).socket,
             configuration.kubelet.podDirectory + ".images",
+            "\(configuration.dataDirectory)/\(DurableImages.fileName)",
         ]
         if configuration.hasOwnContainerd {
             leftovers += [
@@ -70,6 +71,11 @@ package struct NodeReset: Sendable {
         // What the daemon was starting when it stopped is unknown to containerd.
         ForgottenShims(of: configuration.containerRuntime.endpoint).end()
         StaleNamespaceFiles.remove(in: "/run/netns", createdUntil: stopped)
+        // A machine is often unplugged next, which must not bring back its keys or its units.
+        for path in ["/etc", configuration.dataDirectory, configuration.storage.localDirectory]
+        where access(path, F_OK) == 0 {
+            try Folder.syncFileSystem(of: path)
+        }
         say(
             "\(configuration.name) is reset."
                 + (deletingVolumes

@@ -22,7 +22,7 @@ struct PodmeshCommand: AsyncParsableCommand {
             UpCommand.self, DoctorCommand.self, ResetCommand.self, ContainerdCommand.self,
             InitCommand.self, JoinCommand.self, RunCommand.self, ForgetCommand.self,
             RecoverCommand.self, DashboardCommand.self, FailoverCommand.self, StorageCommand.self,
-            BackupCommand.self,
+            BackupCommand.self, ImagesCommand.self,
             MembersCommand.self, StatusCommand.self, KeyringCommand.self, SnapshotCommand.self,
             TokenCommand.self, KubeconfigCommand.self, SimulateCommand.self, BenchCommand.self,
             ValidateCommand.self, CompletionCommand.self, VersionCommand.self, GuardCommand.self,

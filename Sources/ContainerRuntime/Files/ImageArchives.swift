@@ -2,6 +2,7 @@ import Base
 import Glibc
 import HostSystem
 package import Logging
+import NIOConcurrencyHelpers
 
 /// Imports the image archives of some directories, for nodes without a registry.
 ///
@@ -41,7 +42,13 @@ package struct ImageArchives: Sendable {
             "sh", ["-c", script, "sh", path, runtime.endpoint], limit: .minutes(30))
     }
 
-    package func importPending(with runtime: RuntimeClient, _ logger: Logger) {
+    package func importPending(with runtime: RuntimeClient, _ logger: Logger) async {
+        try? await onBlockingThread { importEach(with: runtime, logger) }
+        // The kubelet never asks for the pause image, so nothing else would sync it soon.
+        try? await runtime.durableImages.withLockedValue { $0 }?.syncNewLayers()
+    }
+
+    private func importEach(with runtime: RuntimeClient, _ logger: Logger) {
         for (path, stamp) in pending {
             do throws(ShellError) {
                 try Self.importArchive(path, into: runtime)

@@ -55,7 +55,7 @@ extension RuntimeClient {
         return Set(linux.map { $0?["architecture"]?.string ?? "" })
     }
 
-    private func readBlob(_ digest: String) async throws -> JSON? {
+    func readBlob(_ digest: String) async throws -> JSON? {
         var request: WireMessage = WireMessage()
         request.append(1, digest)
         let bytes: [UInt8] = try await connection.serverStreaming(

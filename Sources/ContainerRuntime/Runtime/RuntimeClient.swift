@@ -25,6 +25,7 @@ package final class RuntimeClient: Sendable {
     /// The name of its pause image, once known.
     let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
+    let durableImages: NIOLockedValueBox<DurableImages?> = NIOLockedValueBox(nil)
     private let preferredAddress: PreferredAddress = PreferredAddress()
     /// Where each image runs, by the digest of its index or manifest.
     let architectures: NIOLockedValueBox<[String: Set<String>]> = NIOLockedValueBox([:])
@@ -125,9 +126,23 @@ package final class RuntimeClient: Sendable {
                 return .failure(Kubelet.RuntimeError(describing: error, of: request))
             }
         }
+        let result: Result<RuntimeResponse, Kubelet.RuntimeError> = await performInLane(request)
+        guard case .success(let response) = result else { return result }
+        do {
+            // This waits outside of the lane too, because a sync can take long.
+            try await durableImages.withLockedValue { $0 }?.hold(response, to: request)
+            return result
+        } catch {
+            return .failure(Kubelet.RuntimeError(describing: error, of: request))
+        }
+    }
+
+    private func performInLane(
+        _ request: RuntimeRequest
+    ) async -> Result<RuntimeResponse, Kubelet.RuntimeError> {
         let lane = Self.lane(of: request)
         let askedAt = ContinuousClock.now
-        return await lanes[lane.rawValue].within { [request] in
+        return await lanes[lane.rawValue].within {
             // A probe that had to wait for its turn would else say that its container is ill.
             let start = lane == .command ? .now : askedAt
             let deadline = start + .nanoseconds(request.timeout.nanoseconds)

@@ -38,6 +38,7 @@ package struct SandboxImage: Sendable {
             } else {
                 _ = try await runtime.pullImage(name, [], .within(.now + .seconds(60)))
             }
+            try await runtime.durableImages.withLockedValue { $0 }?.syncNewLayers()
         } catch {
             cause =
                 (error as? RPCError)?.message ?? (error as? ShellError)?.underlying ?? "\(error)"
