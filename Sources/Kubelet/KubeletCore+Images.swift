@@ -168,7 +168,7 @@ extension ImageState {
     }
 
     /// A pull leaves a digest in the repository of its tag; the import of an archive does not.
-    private var isImported: Bool {
+    var isImported: Bool {
         !Set(repoDigests.map(ImageReference.repository))
             .isSuperset(of: tags.map(ImageReference.repository))
     }

@@ -184,6 +184,7 @@ extension KubeletCore {
             out.append(.requestToken(ticket, request))
         }
         for mark in turn.marks { out.append(.mark(mark)) }
+        if !turn.firstPulls.isEmpty { reserveImages(turn.firstPulls, &out) }
         if !turn.pulls.isEmpty { notePulls(turn.pulls, now, &out) }
         if turn.wantsList { relist.isWanted = true }
         let subject = EventRecorder.Subject(

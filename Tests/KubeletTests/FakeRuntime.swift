@@ -189,7 +189,6 @@ struct FakeRuntime {
                 .images(
                     images.sorted().map { name in
                         var image = self.image(name)
-                        if imported.contains(name) { image.repoDigests = [] }
                         image.sizeBytes = imageSize
                         image.architectures[name] = architectures[name]
                         return image
@@ -257,6 +256,7 @@ struct FakeRuntime {
             id: "sha256:\(name)", repoDigests: ["\(ImageReference.repository(name))@sha256:1"],
             sizeBytes: 1_000, user: imageUser, userName: imageUserName)
         image.tags = [name]
+        if imported.contains(name) { image.repoDigests = [] }
         return image
     }
 

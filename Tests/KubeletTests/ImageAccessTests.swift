@@ -6,7 +6,7 @@ import Testing
 
 /// Who may use an image that another Pod's login brought.
 @Suite struct ImageAccessTests {
-    private let image = "registry.example.com/app"
+    private let image = "registry.example.com/app:1"
 
     private func world() -> World {
         let world = World()
@@ -100,6 +100,19 @@ import Testing
         #expect(pulls(world, after: "stranger", secret: nil) == 2)
     }
 
+    @Test(arguments: [false, true])
+    func `a pull whose result is lost restricts its image, but no imported one`(isImported: Bool) {
+        let world = world()
+        world.runtime.pullError = RuntimeError(.unavailable, "cut")
+        _ = pulls(world, after: "first", secret: "login")
+        world.forceDelete("first")
+        world.runtime.images.insert(image)
+        if isImported { world.runtime.imported.insert(image) }
+        world.restartDaemon()
+        _ = pulls(world, after: "stranger", secret: nil, policy: "Never")
+        #expect(world.pod("stranger")?.isReady == isImported)
+    }
+
     @Test func `Secrets that come anew again and again are not remembered for ever`() {
         let world = world()
         let key = ObjectKey(.secrets, namespace: "default", name: "login")
@@ -128,7 +141,7 @@ import Testing
                 "containers": .array(containers), "imagePullSecrets": [["name": "login"]],
             ]))
         world.run(for: .seconds(2))
-        #expect(world.records.count == 2)
-        #expect(Set(world.records).count == 2)
+        #expect(world.records.count >= 2)
+        #expect(Set(world.records).count == world.records.count)
     }
 }

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// Which logins an image was pulled with. A Pod that has none of them pulls it again, and so has
 /// the registry say whether it may, before it runs what another Pod's login brought
@@ -31,7 +32,10 @@ struct ImageAccess: Sendable, Equatable {
     }
 
     func allows(_ image: ImageState, to holder: Set<String>) -> Bool {
-        secrets.isEmpty || image.names.allSatisfy { secrets[$0]?.isDisjoint(with: holder) != true }
+        guard !secrets.isEmpty else { return true }
+        // A failed pull leaves its name reserved, which must not lock an imported archive.
+        let names: Set<String> = image.isImported ? [image.id] : image.names
+        return names.allSatisfy { secrets[$0]?.isDisjoint(with: holder) != true }
     }
 
     /// Restricts an image by its name before it is pulled: the result of that pull may get lost.
@@ -114,6 +118,16 @@ extension KubeletCore {
             imageAccess.read([])
         }
         return true
+    }
+
+    /// A power cut just after a pull would otherwise leave a private image open to every Pod.
+    mutating func reserveImages(
+        _ pulls: [(image: String, secrets: Set<String>)], _ out: inout Outbox<KubeletEffect>
+    ) {
+        for pull in pulls {
+            imageAccess.reserve(ImageReference.listed(pull.image), for: pull.secrets)
+        }
+        writeAccess(&out)
     }
 
     mutating func notePulls(

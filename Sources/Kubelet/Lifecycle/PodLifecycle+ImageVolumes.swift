@@ -65,6 +65,7 @@ extension PodLifecycle {
                         index, "ErrImageNeverPull", text, event: "ErrImageNeverPull", &turn)
                 }
             } else {
+                if found == nil { turn.firstPulls.append((image, secrets)) }
                 turn.note("Pulling", "Pulling image \"\(image)\"")
                 let credentials = PullCredentials.credentials(
                     for: image, pod: pod, sources: turn.sources)

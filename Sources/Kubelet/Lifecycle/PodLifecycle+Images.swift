@@ -76,6 +76,7 @@ extension PodLifecycle {
             if lookForFallback(index, &turn) { return }
             containers[index].image = .pulling(since: turn.instant)
             prepareFallback(index, found, turn)
+            if found == nil { turn.firstPulls.append((name, pullSecrets(name, turn))) }
             turn.note("Pulling", "Pulling image \"\(name)\"", container: container)
             let credentials = PullCredentials.credentials(
                 for: name, pod: pod, sources: turn.sources)

@@ -124,6 +124,8 @@ struct PodTurn {
     var marks: [String] = []
     /// Images that were pulled, and the Secrets whose logins were tried.
     var pulls: [(image: ImageState, secrets: Set<String>)] = []
+    /// The pulls that begin for images that the node lacks.
+    var firstPulls: [(image: String, secrets: Set<String>)] = []
     /// The Pod does not know what the runtime holds and must see a list before it goes on.
     var wantsList = false
 
