@@ -14,6 +14,8 @@ struct Cluster: Sendable {
     let option: String
     /// The other nodes are workers.
     let servers: Int
+    /// Whether `kill` loses what a machine has not synced.
+    let hasLoopDisks: Bool
 
     var state: String { "\(folder)/state" }
     var configurations: String { "\(folder)/configs" }
@@ -52,6 +54,9 @@ struct Cluster: Sendable {
     /// An installed server and two workers.
     static let withWorkers = Cluster(
         of: 3, in: "workers", networks: ["172.30.113"], option: "--installed", servers: 1)
+    /// Three installed servers and a worker, for clients that keep their connections.
+    static let connected = Cluster(
+        of: 4, in: "connected", networks: ["172.30.114"], option: "--installed", servers: 3)
     /// Two installed nodes, for what users bring from k3s.
     static let migrated = Cluster(
         of: 2, in: "migrated", networks: ["172.30.108"], option: "--installed")
@@ -77,6 +82,13 @@ struct Cluster: Sendable {
     static let encrypted = Cluster(of: 3, in: "encrypted", networks: ["172.30.101"])
     /// Three nodes with the CSI test driver.
     static let storage = Cluster(of: 3, in: "storage", networks: ["172.30.98"])
+    /// An installed server and a worker, to lose their unsynced writes.
+    static let unsynced = Cluster(
+        of: 2, in: "unsynced", networks: ["172.30.130"], option: "--installed", servers: 1,
+        hasLoopDisks: true)
+    /// One node with such a disk, and the CSI test driver.
+    static let unsyncedStorage = Cluster(
+        of: 1, in: "unsynced-csi", networks: ["172.30.131"], hasLoopDisks: true)
 
     static func inLane(_ lane: Int) -> Cluster {
         Cluster(of: 3, in: "lane-\(lane)", networks: ["172.30.\(200 + lane)"])
@@ -84,8 +96,9 @@ struct Cluster: Sendable {
 
     private init(
         of size: Int, in folder: String, networks: [String], hasNewerRuntime: Bool = false,
-        option: String = "", servers: Int = 7
+        option: String = "", servers: Int = 7, hasLoopDisks: Bool = false
     ) {
+        self.hasLoopDisks = hasLoopDisks
         self.servers = servers
         self.option = option
         self.hasNewerRuntime = hasNewerRuntime
@@ -122,7 +135,7 @@ struct Cluster: Sendable {
             "PODMESH_CONFIGS": configurations, "PODMESH_STATE": state, "PODMESH_BINARY": binary,
             "KUBECONFIG": "\(state)/kubeconfig", "HOME": "\(folder)/home",
             "PODMESH_RUNTIME": hasNewerRuntime ? "\(root)/.build/newer-runtime" : "",
-            "PODMESH_SERVERS": "\(servers)",
+            "PODMESH_SERVERS": "\(servers)", "PODMESH_DISKS": hasLoopDisks ? "loop" : "",
         ]
     }
 

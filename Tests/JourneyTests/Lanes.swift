@@ -14,12 +14,12 @@ actor Lanes {
         "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
         "Applications", "Workers", "Backups", "Reboots", "Recovery", "Guides", "PodPaths", "Setup",
-        "SickDisks",
+        "PowerCuts", "SickDisks",
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = [
-        "Dashboard", "Disaster", "ForkBomb", "Mesh", "ReplicatedVolumes", "Soak", "SoakOfStorage",
-        "StorageMaintenance", "StorageRepair",
+        "Connections", "Dashboard", "Disaster", "ForkBomb", "Mesh", "ReplicatedVolumes", "Soak",
+        "SoakOfStorage", "StorageMaintenance", "StorageRepair",
     ]
 
     private var free = Array(0..<max(1, count))
