@@ -151,6 +151,9 @@ kubelet:
     shutdownGracePeriodCriticalPodsSeconds: 10
     # Pods that are not replaced restart with the node. False fails them, as Kubernetes does.
     keepPodsOnShutdown: true
+    # How long a deleted Pod serves on after it has left its Services. 0 stops it at once, as
+    # Kubernetes does. Unless set, it is 5 for replicas that may run twice, and 1 for other Pods.
+    # endpointDrainSeconds: 5
     # PID limit for each Pod (processes and threads); 0 is unlimited.
     podProcesses: 0
     # Host user and group IDs for Pods with hostUsers: false: the first ID, and how many each Pod
@@ -176,6 +179,11 @@ control:
     nodeMonitorGraceSeconds: 50
     # Spreads replicas again after an outage. It applies to the whole cluster.
     respread: true
+    # false: connections to and from a failed node's Pods are not reset, as before 0.17. It applies
+    # to the whole cluster.
+    resetConnections: true
+    # Releases the Leases of Pods that have stopped. It applies to the whole cluster.
+    releaseLeases: true
     # Rejects new externalIPs in Services, with which anybody who may create a Service can take the
     # traffic to any address. It applies to the whole cluster.
     denyServiceExternalIPs: false

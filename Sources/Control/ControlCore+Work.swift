@@ -146,6 +146,7 @@ extension ControllerName {
         switch self {
         case .bootstrap: BootstrapController.self
         case .nodeAddresses: NodeAddressController.self
+        case .leaseRelease: LeaseReleaseController.self
         case .nodeLifecycle: NodeLifecycleController.self
         case .nodeLeases: NodeLeaseController.self
         case .podGarbage: PodGarbageController.self
@@ -167,7 +168,9 @@ extension ControllerName {
         case .relocation: RelocationController.self
         case .warmImages: WarmImageController.self
         case .endpoints: EndpointsController.self
+        case .connectionResets: ConnectionResetController.self
         case .endpointMirrors: EndpointMirrorController.self
+        case .drain: DrainController.self
         case .disruption: DisruptionController.self
         case .autoscaler: AutoscalerController.self
         case .serviceAccount: ServiceAccountController.self

@@ -248,9 +248,10 @@ package struct ControlCore: Sendable {
     private mutating func onContact(_ name: String, _ instant: Instant) {
         state.setContact(name, instant)
         guard isSynced else { return }
-        for controller in [ControllerName.nodeLifecycle, .podGarbage, .detach] {
+        for controller in [ControllerName.nodeLifecycle, .podGarbage, .detach, .connectionResets] {
             enqueue(WorkItem(controller, .node(name)))
         }
+        for key in state.leases(heldOnNode: name) { enqueue(WorkItem(.leaseRelease, key)) }
     }
 
     /// Whether Pods of that machine are being deleted from here, and it may not know yet.
@@ -264,6 +265,7 @@ package struct ControlCore: Sendable {
         guard state.setMachine(name, status, since: since), isSynced else { return }
         enqueue(WorkItem(.nodeLifecycle, .node(name)))
         enqueue(WorkItem(.detach, .node(name)))
+        enqueue(WorkItem(.connectionResets, .node(name)))
         enqueue(WorkItem(.bootstrap, ClusterState.wholeCluster))
         if status == .alive { enqueue(WorkItem(.nodeLeases, NodeLeaseController.lease(name))) }
         // What runs there counts differently now, for its Services above all.

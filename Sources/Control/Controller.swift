@@ -7,6 +7,8 @@ package import Objects
 package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case bootstrap
     case nodeAddresses
+    /// Before a fenced Pod's removal, after which a new leader would not know that it has stopped.
+    case leaseRelease
     case nodeLifecycle
     case nodeLeases
     case podGarbage
@@ -26,7 +28,9 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case detach
     case attach
     case endpoints
+    case connectionResets
     case endpointMirrors
+    case drain
     case mobility
     case warmImages
     case disruption

@@ -83,6 +83,7 @@ extension DaemonConfiguration {
         kubelet.cgroupRoot = KubeletConfiguration.standardCgroupRoot
         kubelet.acceptsPresentImages = machine.kubelet.acceptPresentImages
         kubelet.keepsPodsOnShutdown = machine.kubelet.keepPodsOnShutdown
+        kubelet.endpointDrainTime = machine.kubelet.endpointDrainSeconds.map { .seconds(Int64($0)) }
         kubelet.limits.warmImagesPercent = Int64(machine.kubelet.warmImagesPercent)
         kubelet.staticPodSources = machine.kubelet.staticPodURL.isEmpty
             ? [.file] : [.file, .http]

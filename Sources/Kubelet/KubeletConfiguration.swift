@@ -1,3 +1,4 @@
+package import Base
 package import Objects
 
 /// What one machine's kubelet is told at its start and keeps until its end, but for what
@@ -48,6 +49,8 @@ package struct KubeletConfiguration: Sendable, Equatable {
     package var acceptsPresentImages = false
     /// False ends every Pod for good at a shutdown, as Kubernetes does.
     package var keepsPodsOnShutdown: Bool = true
+    /// How long a deleted Pod serves on after it has left its Services; nil chooses by the Pod.
+    package var endpointDrainTime: Span?
     package var fencing = Fencing()
     /// Where this node creates local volumes, or once did.
     package var localVolumeDirectories: [String] = [LocalProvisioner.root]

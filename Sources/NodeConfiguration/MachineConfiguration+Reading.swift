@@ -106,6 +106,8 @@ extension MachineConfiguration {
             control.nodeMonitorGraceSeconds = try section.integer(
                 "nodeMonitorGraceSeconds", or: control.nodeMonitorGraceSeconds, in: 0...3_600)
             control.isRespreadEnabled = try section.bool("respread")
+            control.resetsConnections = try section.bool("resetConnections")
+            control.releasesLeases = try section.bool("releaseLeases")
             control.deniesExternalIPs = try section.bool("denyServiceExternalIPs")
         }
         try readFencing(reader)
@@ -202,6 +204,8 @@ extension MachineConfiguration {
             "warmImagesPercent", or: kubelet.warmImagesPercent, in: 0...80)
         kubelet.keepPodsOnShutdown = try section.bool(
             "keepPodsOnShutdown", or: kubelet.keepPodsOnShutdown)
+        let drain: Int = try section.integer("endpointDrainSeconds", or: -1, in: 0...300)
+        kubelet.endpointDrainSeconds = drain < 0 ? nil : drain
         kubelet.shutdownGracePeriodSeconds = try section.integer(
             "shutdownGracePeriodSeconds", or: kubelet.shutdownGracePeriodSeconds, in: 0...3_600)
         let rest = kubelet.shutdownGracePeriodSeconds

@@ -11,6 +11,8 @@ extension MachineConfiguration {
         fields[.allNodeAddresses] = loadBalancer.usesAllNodeAddresses?.description
         fields[.traefik] = addOns.isTraefikEnabled?.description
         fields[.respread] = control.isRespreadEnabled?.description
+        fields[.resetConnections] = control.resetsConnections?.description
+        fields[.releaseLeases] = control.releasesLeases?.description
         fields[.denyExternalIPs] = control.deniesExternalIPs?.description
         return fields.filter { !$0.value.isEmpty }
     }

@@ -180,6 +180,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var shutdownGracePeriodSeconds = 30
         package var shutdownGracePeriodCriticalPodsSeconds = 10
         package var keepPodsOnShutdown: Bool = true
+        package var endpointDrainSeconds: Int?
         package var warmImagesPercent: Int = 10
         /// Kernel settings beyond the safe ones that Pods may change, such as `net.core.*`.
         package var allowedUnsafeSysctls: [String] = []
@@ -225,6 +226,10 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var nodeMonitorGraceSeconds: Int = 50
         /// Applies to the whole cluster; nil leaves it to other nodes.
         package var isRespreadEnabled: Bool?
+        /// Likewise.
+        package var resetsConnections: Bool?
+        /// Likewise.
+        package var releasesLeases: Bool?
         /// Likewise.
         package var deniesExternalIPs: Bool?
     }

@@ -26,6 +26,8 @@ package struct ClusterSettings: KubernetesObject {
         case traefikPorts = "traefik.ports"
         case traefikClientIP = "traefik.preserveClientIP"
         case respread = "control.respread"
+        case resetConnections = "control.resetConnections"
+        case releaseLeases = "control.releaseLeases"
         case denyExternalIPs = "control.denyServiceExternalIPs"
         case resticRepository = "restic.repository"
         case resticSecret = "restic.secret"
@@ -54,6 +56,10 @@ package struct ClusterSettings: KubernetesObject {
     package var isTraefikEnabled: Bool { isEnabled(.traefik) }
 
     package var isRespreadEnabled: Bool { self[.respread] != "false" }
+
+    package var resetsConnections: Bool { self[.resetConnections] != "false" }
+
+    package var releasesLeases: Bool { self[.releaseLeases] != "false" }
 
     package func isEnabled(_ field: Field) -> Bool {
         self[field].map { $0 == "true" } ?? list(.enabledByDefault).contains(field.rawValue)

@@ -24,6 +24,7 @@ package final class TokenClaims: Sendable, Equatable {
         /// The account, and what else the token is bound to.
         var bindings: [(key: Key, uid: String)] = []
         var secret: Key?
+        var pod: (key: ObjectKey, uid: String)?
     }
 
     /// What is being deleted has so long to end its work; then its tokens are worth nothing.
@@ -39,6 +40,7 @@ package final class TokenClaims: Sendable, Equatable {
     }
 
     var audiences: [String] { content?.audiences ?? [] }
+    var pod: (key: ObjectKey, uid: String)? { content?.pod }
 
     /// The service account that the claims stand for, or nil when they are not good here and now:
     /// another issuer or audience, too early or too late, or the account, or what the token is
@@ -134,6 +136,9 @@ package final class TokenClaims: Sendable, Equatable {
                 namespace: resource.isNamespaced ? namespace : "", name: name)
             content.bindings.append((key, uid))
             if claim == "secret" { content.secret = key }
+            if claim == "pod" {
+                content.pod = (ObjectKey(.pods, namespace: namespace, name: name), uid)
+            }
         }
         return content
     }

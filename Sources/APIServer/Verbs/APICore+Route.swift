@@ -15,6 +15,9 @@ extension APICore {
         let user =
             if let user = screening?.user { user } else { try authenticate(request, evaluation) }
         evaluation.user = user
+        if case .token(let claims) = request.credential, request.impersonation == nil {
+            evaluation.tokenPod = claims.pod
+        }
         let target = screening?.target ?? RequestTarget(path: request.path, registry: registry)
         let query = try QueryParameters(request.query)
         if let timeout = query.first("timeout"), !timeout.isEmpty,

@@ -69,6 +69,7 @@ extension Evaluation {
                 .unknown, "resourceVersion should not be set on objects to be created")
         }
         if let existing { throw alreadyExists(existing, target) }
+        recordLeaseRenewal(&document, replacing: nil, target)
         document = target.definition.stored(document)
         if options.isDryRun {
             if target.definition.conversion?.webhook != nil {

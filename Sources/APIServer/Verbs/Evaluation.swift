@@ -14,6 +14,8 @@ struct Evaluation: Sendable {
     let wall: WallTime
     var random: Random
     var user = UserInfo.anonymous
+    /// The Pod to which the request's token is bound. The user's extras could be impersonated.
+    var tokenPod: (key: ObjectKey, uid: String)?
     var authorizer = Authorizer()
     var isRestrictedToNode: Bool { user.isMachine && !user.isMaster }
     var worker: WorkerRestriction?

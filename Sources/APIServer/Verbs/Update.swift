@@ -86,6 +86,7 @@ extension Evaluation {
         if !isOwned, tracksManagers(of: target) {
             document = ownership(target).update(old: old, new: document)
         }
+        recordLeaseRenewal(&document, replacing: old, target)
         document = definition.stored(document)
 
         if options.isDryRun {

@@ -56,8 +56,11 @@ package enum EndpointsController: Controller {
             return .refused("its namespace is being deleted")
         }
         var ports = ServicePorts(of: service)
-        let members = state.pods(withLabels: selector, inNamespace: key.namespace)
+        var members = state.pods(withLabels: selector, inNamespace: key.namespace)
             .compactMap { ServiceMember($0, of: service, &ports, in: state) }
+        if !state.failover.evicted.isEmpty, !members.contains(where: \.isReady) {
+            for index in members.indices { members[index].stayForReplacement(in: state) }
+        }
         EndpointsObject.update(
             service, members, existing: state.record(endpointsKey), &result)
         let slices = EndpointSlices.all(of: service, madeBy: EndpointSlices.manager, in: state)
@@ -75,9 +78,9 @@ struct ServiceMember {
     let reference: JSON
     let uid: String
     private let portList: ServicePorts.List
-    let isReady: Bool
+    private(set) var isReady: Bool
     let isServing: Bool
-    let isTerminating: Bool
+    private(set) var isTerminating: Bool
 
     /// Nil when the Pod cannot be reached: without an address, finished or evicted for good.
     init?(
@@ -104,6 +107,15 @@ struct ServiceMember {
         isTerminating = state.isDeparting(record)
         let publishes = service.spec["publishNotReadyAddresses"]?.bool ?? false
         isReady = publishes || (isServing && !isTerminating)
+    }
+
+    /// Keeps an evicted Pod in a Service that has no other (``DrainController``). Unlike the nodes'
+    /// rules, ingress controllers do not fall back on a terminating endpoint.
+    mutating func stayForReplacement(in state: ClusterState) {
+        guard let key = state.record(uid: uid)?.key, let pod = state.pod(key),
+            state.mayAwaitReplacement(pod)
+        else { return }
+        (isReady, isTerminating) = (true, false)
     }
 
     /// The Service's ports as this Pod has them.

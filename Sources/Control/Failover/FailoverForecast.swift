@@ -10,6 +10,7 @@ package struct FailoverForecast {
         .namespaces, .nodes, .pods, .services, .deployments, .replicaSets, .replicationControllers,
         .statefulSets, .jobs, .podDisruptionBudgets, .persistentVolumeClaims, .persistentVolumes,
         .storageClasses, .csiDrivers, .csiNodes, .csiStorageCapacities, .volumeAttachments,
+        .leases,
     ]
 
     /// What becomes of some Pods of one workload.
@@ -127,13 +128,28 @@ package struct FailoverForecast {
             let moving: [PodRecord] = pods.filter { rows[$0.key]?.policy == policy }
             for pod in moving where !state.isDisplaced(pod) { _ = state.remove(pod.key) }
             for pod in moving.sorted(by: { $0.priority > $1.priority }) {
-                let (node, obstacle) = place(successorOf: pod)
+                let (node, hindrance) = place(successorOf: pod)
+                let obstacle: FailoverObstacle? =
+                    hindrance ?? (policy == .replace ? leaseWait(after: pod) : nil)
                 rows[pod.key]?.destination = node
                 rows[pod.key]?.obstacle = obstacle
                 rows[pod.key]?.outcome = obstacle == nil ? .moves : .waits
             }
         }
         return rows
+    }
+
+    /// The Pod's longest Lease, unless that expires before fencing could release it.
+    private func leaseWait(after pod: PodRecord) -> FailoverObstacle? {
+        let fencing: Fencing = context.configuration.fencing
+        let leases: [Lease] = state.leaseHolders.leases(heldBy: pod.uid).compactMap { key in
+            state.record(key).map { Lease($0.json) }
+        }
+        guard let lease = leases.max(by: { ($0.durationSeconds ?? 0) < ($1.durationSeconds ?? 0) }),
+            let seconds = lease.durationSeconds,
+            Span.seconds(seconds) > fencing.lease + fencing.killMargin
+        else { return nil }
+        return .lease(lease.key, seconds: seconds)
     }
 
     private mutating func place(successorOf old: PodRecord) -> (String?, FailoverObstacle?) {

@@ -4,6 +4,8 @@ import Objects
 struct FailoverIndex: Sendable {
     /// The Pods with a ``Mobility``.
     private(set) var classified: Set<ObjectKey> = []
+    /// The Pods that the Eviction API is deleting and that are still Ready.
+    private(set) var evicted: Set<ObjectKey> = []
     /// The ``WarmImageList``s by node, and then by the UID of the workload.
     private(set) var warmImages: [String: [String: [WarmImage]]] = [:]
     /// By their controller's UID, the Pods that this leader has deleted to move them and that have
@@ -23,6 +25,11 @@ struct FailoverIndex: Sendable {
             classified.insert(change.key)
         } else if change.oldPod?.mobility != nil {
             classified.remove(change.key)
+        }
+        if let pod, pod.isReady, pod.disruptedSince != nil, pod.pod.isEvictedByAPI {
+            evicted.insert(change.key)
+        } else if change.oldPod?.disruptedSince != nil {
+            evicted.remove(change.key)
         }
         if let node = WarmImageList.node(of: change.key) {
             warmImages[node] = change.new.map { WarmImageList($0.json).images }

@@ -3,7 +3,7 @@ import Objects
 /// Why a Pod does not run elsewhere soon after its node is lost, and what would change that.
 package struct FailoverObstacle: Sendable, Equatable {
     package enum Cause: String, Sendable {
-        case data, image, capacity, quorum, placement, policy
+        case data, image, capacity, quorum, placement, policy, lease
     }
 
     package let cause: Cause
@@ -57,6 +57,13 @@ package struct FailoverObstacle: Sendable, Equatable {
         Self(
             .policy, "it tolerates an unreachable node for \(seconds.map { "\($0) s" } ?? "ever")",
             fix: "remove that toleration or control.defaultTolerationSeconds, and recreate the Pod")
+    }
+
+    static func lease(_ key: ObjectKey, seconds: Int64) -> Self {
+        Self(
+            .lease,
+            "it is not fenced, so a successor waits up to \(seconds) s for its Lease "
+                + "\(key.namespace)/\(key.name) to expire", fix: optIn)
     }
 
     static let nodeName: Self = Self(

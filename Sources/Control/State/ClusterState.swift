@@ -17,6 +17,7 @@ package struct ClusterState: Sendable {
     /// How many Pods of each controller's UID are on each Node, neither finished nor being deleted.
     private(set) var replicaCounts: [String: [String: Int]] = [:]
     var failover: FailoverIndex = FailoverIndex()
+    private(set) var leaseHolders: LeaseHolders = LeaseHolders()
 
     /// All keys, by type and namespace.
     private var keys: [Resource: [String: Set<ObjectKey>]] = [:]
@@ -355,6 +356,7 @@ extension ClusterState {
         index(record, object)
         let change = ObjectChange(key: key, old: old, new: record, oldPod: oldPod)
         failover.follow(change, pods[key])
+        leaseHolders.follow(change, at: now)
         if key.resource == .nodes, let old, Node(old.json).isReady != Node(record.json).isReady {
             readinessChanges[key.name] = now
         }
@@ -374,6 +376,7 @@ extension ClusterState {
         assumed[key] = nil
         let change = ObjectChange(key: key, old: old, new: nil, oldPod: oldPod)
         failover.follow(change, nil)
+        leaseHolders.follow(change, at: now)
         return change
     }
 

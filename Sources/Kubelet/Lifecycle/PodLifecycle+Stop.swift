@@ -91,6 +91,7 @@ extension PodLifecycle {
         guard let current = terminationDeadline, deadline < current else { return }
         terminationDeadline = deadline
         terminationGrace = seconds
+        endpointDrain.fit(graceSeconds: seconds, turn)
         for index in containers.indices { containers[index].hasten(to: deadline) }
     }
 
@@ -183,8 +184,9 @@ extension PodLifecycle {
         let name = containers[index].name
         guard let id = containers[index].instance?.id, !isInFlight(.inspect(name, id: id))
         else { return }
-        advanceHook(index, &stop, &turn)
-        guard stop.hook == .done, !stop.waitsForTurn, stop.retry.isDue(turn.instant),
+        let isDrained: Bool = !endpointDrain.isUnderWay(at: turn.instant)
+        if isDrained || sleepsBeforeStop(containers[index]) { advanceHook(index, &stop, &turn) }
+        guard isDrained, stop.hook == .done, !stop.waitsForTurn, stop.retry.isDue(turn.instant),
             !signals(containers[index], id, &stop, &turn)
         else { return }
         let left = max(0, graceLeft(until: stop.deadline, turn).nanoseconds)

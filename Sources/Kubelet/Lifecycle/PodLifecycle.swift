@@ -57,6 +57,7 @@ struct PodLifecycle: Sendable {
     var suspension: Instant?
     /// No container is stopped before this, so that all nodes can drop the Pod's endpoints.
     var drainedAt: Instant = .zero
+    var endpointDrain: EndpointDrain = EndpointDrain()
     var needs: PodNeeds
     var sandbox = SandboxTrack()
     var lastAddresses: [String] = []
@@ -156,10 +157,12 @@ struct PodLifecycle: Sendable {
                 ?? fresh.terminationGracePeriodSeconds
             if stage != .terminating, stage != .removed {
                 beginDrain(turn)
+                if mayBeEndpoint(turn) { endpointDrain.begin(for: pod, graceSeconds: grace, turn) }
                 beginTermination(graceSeconds: grace, &turn)
             } else if let graceBefore, grace < graceBefore {
                 shortenGrace(to: grace, &turn)
             }
+            endpointDrain.follow(fresh, turn)
         }
         advance(&turn)
     }
@@ -282,6 +285,7 @@ struct PodLifecycle: Sendable {
         }
         consider(cleanup.at)
         consider(drainedAt)
+        consider(endpointDrain.end)
         consider(report.retry.at)
         consider(resize.retry.at)
         guard stage != .finished, stage != .removed else { return earliest }
