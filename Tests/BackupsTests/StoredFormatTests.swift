@@ -1,9 +1,12 @@
+import BackupPlan
 import Backups
 import Base
 import ClusterSetup
 import ContainerRuntime
+import Daemon
 import Disk
 import Foundation
+import Gossip
 import HostSystem
 import JSON
 import Kubelet
@@ -20,6 +23,7 @@ import Testing
 /// and a `backup` of it. The ConfigMap `in-snapshot` is in its snapshot, `in-wal` only in its WAL.
 /// Since 0.14.0, `kubelet` has the records of one staged and published CSI volume. Since 0.15.0,
 /// `data` has a scheduled snapshot and Ceph's records. `test-upgrade` covers Ceph's own files.
+/// Since 0.16.0, `worker` is a worker's data directory, and `repository` is restic's.
 @Suite struct StoredFormatTests {
     func configMaps(in store: StoreCore) -> [String] {
         store.snapshot.list(.namespace(group: "", resource: "configmaps", namespace: "default"))
@@ -73,7 +77,31 @@ import Testing
         #expect(try archive.summary().objects > 0)
     }
 
-    @Test(arguments: ["0.13.0", "0.14.0", "0.15.0"])
+    @Test(arguments: ["0.16.0"])
+    func `a worker's saved view opens, and is written as it was`(version: String) throws {
+        let folder = try unpack(version)
+        let path = "\(folder.path)/worker"
+        let identity = try IdentityDirectory(dataDirectory: path).read()
+        let file = ViewFile(
+            dataDirectory: path, of: try #require(MachineName("machine-2")),
+            key: try #require(GossipIdentity(secretKey: identity.vaultKey)))
+        let bytes = try #require(try file.read())
+        #expect(String(decoding: bytes, as: UTF8.self).contains("on-worker"))
+        #expect(try SavedView(decoding: bytes).encoded() == bytes)
+    }
+
+    @Test(arguments: ["0.16.0"])
+    func `a restic repository lists its backups`(version: String) async throws {
+        let folder = try unpack(version)
+        defer { withExtendedLifetime(folder) {} }
+        let restic = try ResticProcess(
+            "\(folder.path)/repository",
+            credentials: ["RESTIC_PASSWORD": Array("format-test".utf8)], in: "the test")
+        let titles = try await restic.listPatiently().map(\.label.title)
+        #expect(Set(titles) == [BackupLabel.clusterTitle])
+    }
+
+    @Test(arguments: ["0.13.0", "0.14.0", "0.15.0", "0.16.0"])
     func `the data directory, WAL, snapshot and backup open`(version: String) throws {
         let folder = try unpack(version)
         let path = "\(folder.path)/data"
