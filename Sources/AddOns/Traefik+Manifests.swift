@@ -38,6 +38,11 @@ extension Traefik {
         if let revision = surroundings.environmentRevision {
             metadata["annotations"] = ["podmesh.io/environment-revision": .string("\(revision)")]
         }
+        // Among two servers the replicas are pinned, and would keep their clients waiting.
+        if surroundings.hasSeveralServers, !surroundings.options.runsOnEveryNode {
+            metadata[path: ["annotations", FailoverPolicy.annotation]] =
+                .string(FailoverPolicy.replace.rawValue)
+        }
         var spec: JSON = [
             "selector": ["matchLabels": labels],
             "template": ["metadata": metadata, "spec": pod(surroundings, apiPort)],

@@ -128,6 +128,7 @@ extension DaemonCore {
                 for command in finished { onFinished(command, at: now, into: &out) }
             case .contact(let instant):
                 stepKubelet(.contact(instant), at: now)
+                connections.noteContact(instant, at: now)
             }
         }
         // Only now does a standby's cache hold all that the Store does.
@@ -197,7 +198,7 @@ extension DaemonCore {
         onIdentitiesChanged(at: now, into: &out)
         if observed.hasStarted {
             restartKubeletView(at: now)
-            reloadNetwork(into: &out)
+            reloadNetwork(at: now, into: &out)
         }
         evaluateReads(at: now, into: &out)
     }

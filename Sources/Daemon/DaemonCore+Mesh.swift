@@ -18,6 +18,7 @@ extension DaemonCore {
         case .memberForgotten(let name):
             raftAddresses[name] = nil
             liveness.forget(name)
+            connections.forget(name)
             stepRaft(.worker(name, isKnown: false), at: now)
             virtualAddress.otherHolders[name] = nil
             services.forget(name)
@@ -36,6 +37,7 @@ extension DaemonCore {
             out.append(.mark("malformed datagram of \(name): \(error)"))
         case .left: out.append(.left)
         case .mark(let mark):
+            if mark == .refuted { connections.noteOwnReturn(at: now) }
             if mark == .stallAbsorbed { stepKubelet(.daemonStalled, at: now) }
             out.append(.mark(mark.rawValue))
         }
@@ -53,6 +55,8 @@ extension DaemonCore {
         perform(liveness.onGossip(member, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
         membership.noteTags(of: member, at: now)
+        let run: String? = MeshTags(member.tags)?.run
+        connections.note(member.name, member.status, previous: previous, run: run, at: now)
         reviewRowSize(at: now)
         virtualAddress.otherHolders[member.name] = MeshTags(member.tags)?.addressTerm
         noteAnnouncer(member, at: now)

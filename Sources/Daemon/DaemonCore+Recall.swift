@@ -47,7 +47,7 @@ extension DaemonCore {
             guard let name = MachineName(key.name), gossip[name] == nil else { continue }
             services.setSilent(true, node: name)
         }
-        reloadNetwork(into: &out)
+        reloadNetwork(at: now, into: &out)
         restartPolicies()
         stepKubelet(.nodeChanged(object(node)), at: now)
         stepKubelet(.podsRecalled(boundPods.map { Pod($0.1) }), at: now)

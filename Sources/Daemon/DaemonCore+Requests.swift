@@ -208,7 +208,7 @@ extension DaemonCore {
             upkeep.lookAgain(at: now)
             recall.end(at: now)
             restartKubeletView(at: now)
-            reloadNetwork(into: &out)
+            reloadNetwork(at: now, into: &out)
         case .bootstrap:
             pending.remove(number)
         }

@@ -2,6 +2,7 @@ import Base
 import Gossip
 import JSON
 import Objects
+import Services
 import Store
 
 extension DaemonCore {
@@ -14,6 +15,14 @@ extension DaemonCore {
             }
         }
         publishMissingAssignments(at: now)
+    }
+
+    mutating func wakeConnections(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        guard let deadline = connections.deadline, deadline <= now else { return }
+        let sweep: ConnectionSweep? = connections.wake(at: now) { [gossip] name in
+            MachineName(name).flatMap { gossip.contact($0)?.lastHeard }
+        }
+        if let sweep { out.append(.sweepConnections(sweep)) }
     }
 
     /// Adds the rows that the Store has and the table lacks: those who know them may be away, and
@@ -34,12 +43,15 @@ extension DaemonCore {
     ) {
         for (key, json) in objects where key.resource == .services { notePinning(of: key, json) }
         guard routes.isLoaded else { return }
+        for (key, json) in objects where key.resource == .nodes {
+            connections.note(json.map(Node.init), named: key.name, at: now)
+        }
         for (key, json) in objects {
-            if key == ClusterSettings.key { reloadLoadBalancer() }
+            if key == ClusterSettings.key { reloadSettings() }
             guard key.resource == .nodes else { continue }
             if key.name == configuration.name.text {
                 guard RouteTable.OwnNode(json) == routes.own else {
-                    return reloadNetwork(into: &out)
+                    return reloadNetwork(at: now, into: &out)
                 }
                 reloadLoadBalancer()
             }
@@ -56,16 +68,24 @@ extension DaemonCore {
 
     /// Only from a Store that has been current: an older one may lack Nodes, or their WireGuard
     /// keys, and the kernel's routes of the previous run are better.
-    mutating func reloadNetwork(into out: inout Outbox<DaemonEffect>) {
+    mutating func reloadNetwork(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         self.routes.own = RouteTable.OwnNode(
             object(ObjectKey(.nodes, name: configuration.name.text)))
         var routes: [String: PodRoute] = [:]
         for (key, json) in objects(in: .resource(group: "", resource: "nodes")) {
             routes[key.name] = route(json)
+            connections.note(Node(json), named: key.name, at: now)
             noteNodeZone(key.name, json)
         }
         self.routes.load(routes, into: &out)
+        connections.noteDeletions(except: Set(routes.keys), at: now)
         reloadPinning()
+        reloadSettings()
+    }
+
+    private mutating func reloadSettings() {
+        let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
+        connections.setEnabled(settings.resetsConnections)
         reloadLoadBalancer()
     }
 

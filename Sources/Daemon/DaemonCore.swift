@@ -31,6 +31,7 @@ package struct DaemonCore: Sendable {
     package internal(set) var kubelet: KubeletCore
     package internal(set) var services: ServicePublisher
     var routes: RouteTable = RouteTable()
+    var connections: ConnectionKeeper
 
     /// The types that the API serves in every cluster, by group and plural name.
     let resources: [ResourceName: Resource]
@@ -110,6 +111,9 @@ package struct DaemonCore: Sendable {
             tags: MeshTags(configuration).tags)
         liveness = NodeLiveness(configuration, at: now)
         announcer = AddressAnnouncer(name: configuration.name)
+        connections = ConnectionKeeper(
+            name: configuration.name, lease: configuration.control.fencing.lease,
+            gossip: configuration.gossip)
         membership = MembershipPolicy(
             replacementDelay: configuration.limits.voterReplacementDelay)
         gossip = GossipCore(
@@ -265,6 +269,7 @@ package struct DaemonCore: Sendable {
         consider(announcer.deadline)
         consider(upkeep.deadline)
         consider(services.deadline)
+        consider(connections.deadline)
         consider(feeds.deadline)
         consider(worker?.deadline)
         consider(recall.deadline)
@@ -399,6 +404,7 @@ package struct DaemonCore: Sendable {
         wakeMembership(at: now)
         wakeUpkeep(at: now, into: &out)
         wakeServices(at: now)
+        wakeConnections(at: now, into: &out)
         if let deadline = feeds.deadline, deadline <= now {
             withFeeds(at: now, into: &out) { $0.wake($1.snapshot, at: now, into: &$2) }
         }

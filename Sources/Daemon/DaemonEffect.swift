@@ -121,6 +121,8 @@ package enum DaemonEffect: Sendable {
     indirect case setProxyRules(ServiceProxy, isProvisional: Bool)
     /// The complete rules for connections of this machine's Pods.
     case setPolicyRules(PolicyRules)
+    /// Reset or probe TCP connections, off the daemon's loop.
+    indirect case sweepConnections(ConnectionSweep)
     /// This machine leads, or no longer does: take or give up the API's virtual address.
     case holdVirtualAddress(Bool)
     /// Answer ARP for exactly these LoadBalancer addresses, and tell the neighbours so.

@@ -15,6 +15,8 @@ struct MeshTags {
     var announcedSubnets: [IPv4Network] = []
     var addressClaim: AddressClaim?
     var neverVotes: Bool = false
+    /// Differs with each start of the daemon; nil before version 0.17.
+    var run: String?
     private var isWorker: Bool
 
     private static let apiKey = "api"
@@ -23,6 +25,7 @@ struct MeshTags {
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
     private static let claimKey: String = "held"
+    private static let runKey: String = "r"
     fileprivate static let compressionKey: String = "z"
     fileprivate static let neverVoteKey: String = "nv"
 
@@ -32,6 +35,7 @@ struct MeshTags {
         fencingTime = configuration.control.fencing.lease + configuration.control.fencing.killMargin
         neverVotes = configuration.neverVotes
         isWorker = configuration.isWorker
+        run = String(configuration.epoch & 0xFF_FFFF, radix: 36)
     }
 
     /// Nil when a peer tells no usable ports.
@@ -41,6 +45,7 @@ struct MeshTags {
         else { return nil }
         self.api = api
         self.raft = raft
+        run = tags[Self.runKey]
         isWorker = tags[GossipMember.workerTag] != nil
         // A worker must not put off the failover of its Pods for good.
         let lease: Int64? = tags[Self.fencingKey].flatMap { Int64($0) }
@@ -57,6 +62,7 @@ struct MeshTags {
         var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
         tags[GossipMember.largeTablesTag] = "1"
         tags[Self.compressionKey] = "1"
+        tags[Self.runKey] = run
         tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
         if isWorker { tags[GossipMember.workerTag] = "1" }

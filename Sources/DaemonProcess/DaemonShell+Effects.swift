@@ -20,6 +20,7 @@ import NodeMetrics
 import Objects
 import PeerTransport
 import Raft
+import Services
 import Store
 
 extension DaemonShell {
@@ -87,6 +88,7 @@ extension DaemonShell {
         case .setProxyRules(let proxy, let isProvisional):
             network.setProxyRules(of: proxy, isProvisional: isProvisional)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)
+        case .sweepConnections(let sweep): sweepConnections(sweep)
         case .holdVirtualAddress(let isHolder): network.holdVirtualAddress(isHolder)
         case .announceAddresses(let addresses): arp.announce(addresses)
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
@@ -116,6 +118,12 @@ extension DaemonShell {
     private func setRoutes(_ routes: [PodRoute]) {
         network.setRoutes(routes)
         dns.setPeers(routes.map(\.gateway))
+    }
+
+    private func sweepConnections(_ sweep: ConnectionSweep) {
+        network.connections.perform(sweep) { message in
+            self.deliver(.kubelet(.nodeWarning(reason: "ConnectionResetFailed", message: message)))
+        }
     }
 
     private func logFencing(of pod: ObjectKey) {

@@ -16,6 +16,7 @@ package import Services
 /// rules and addresses along. So what is missing is restored when the kernel reports that, and
 /// from time to time for the changes that it does not report.
 package final class MachineNetwork: Sendable {
+    package let connections: ConnectionSweeper
     private let machine: MachineConfiguration
     private var configuration: MachineConfiguration.Network { machine.network }
     private let address: String
@@ -61,6 +62,7 @@ package final class MachineNetwork: Sendable {
         pluginDirectory: String?, logger: Logger
     ) {
         hostPorts = HostPortRules(pluginDirectory: pluginDirectory)
+        connections = ConnectionSweeper(configuration: configuration, logger: logger)
         machine = configuration
         wireGuard = WireGuardDevice(configuration: configuration, privateKey: wireGuardKey)
         address = configuration.address
@@ -300,7 +302,10 @@ package final class MachineNetwork: Sendable {
                 try FileManager.default.createDirectory(
                     atPath: configuration.cniConfigurationDirectory,
                     withIntermediateDirectories: true)
-                try Data(text.utf8).write(to: URL(fileURLWithPath: path), options: .atomic)
+                try Folder.replace(
+                    URL(fileURLWithPath: path).lastPathComponent,
+                    in: configuration.cniConfigurationDirectory, with: [Array(text.utf8)],
+                    calls: DiskCalls())
                 completion(.success(()))
             } catch {
                 completion(

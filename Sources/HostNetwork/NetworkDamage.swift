@@ -1,5 +1,6 @@
 import Base
 import Daemon
+import Services
 
 /// What another program may have taken from the kernel.
 package struct NetworkDamage: OptionSet, Sendable {
@@ -68,6 +69,7 @@ package struct NetlinkDecoder: Sendable {
             return deletedTables.isEmpty ? [] : .tables
         case .newTable, .deleteTable, .newChain, .newRule, .deleteRule:
             let table: String = Self.text(1, in: body)
+            if table == ConnectionSweep.table { return [] }
             if table == "filter" || table == "firewalld" { return .firewall }
             if table == "nat", kind == .deleteRule, Self.text(2, in: body) == "PREROUTING" {
                 return .hostPorts

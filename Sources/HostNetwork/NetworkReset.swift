@@ -1,6 +1,7 @@
 import Glibc
 import HostSystem
 package import NodeConfiguration
+import Services
 
 /// Removes the interfaces, routes, rules and CNI files that a stopped daemon has left.
 package enum NetworkReset {
@@ -20,7 +21,7 @@ package enum NetworkReset {
         // Declaring a table first makes its deletion succeed where there is none.
         let script: String = ["ip podmesh", "ip \(PodTunnel.device)", "inet podmesh-policies"]
             .map { "table \($0)\ndelete table \($0)\n" }.joined()
-        try SystemCommand.run("nft", ["-f", "-"], input: script)
+        try SystemCommand.run("nft", ["-f", "-"], input: script + ConnectionSweep.removalScript)
         try NodeDNS.reset()
         FirewallExceptions(configuration.network).remove()
         try Folder.remove(

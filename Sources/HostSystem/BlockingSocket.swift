@@ -5,6 +5,8 @@ import Glibc
 package final class BlockingSocket {
     package enum Kind: Sendable {
         case tcp, udp, icmp
+        /// Sends whole IP packets.
+        case raw
     }
 
     package struct Endpoint: Sendable, Equatable {
@@ -32,7 +34,7 @@ package final class BlockingSocket {
         let type: __socket_type = kind == .tcp ? SOCK_STREAM : kind == .udp ? SOCK_DGRAM : SOCK_RAW
         descriptor = socket(
             AF_INET, Int32(type.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue),
-            kind == .icmp ? Int32(IPPROTO_ICMP) : 0)
+            kind == .icmp ? Int32(IPPROTO_ICMP) : kind == .raw ? Int32(IPPROTO_RAW) : 0)
         var reuses: Int32 = kind == .tcp ? 1 : 0
         setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &reuses, 4)
         guard descriptor >= 0, local.withSocketAddress({ bind(descriptor, &$0, $1) }) == 0 else {
@@ -41,6 +43,12 @@ package final class BlockingSocket {
     }
 
     deinit { close(descriptor) }
+
+    package func setOption(_ option: Int32, to value: Int32) throws(ShellError) {
+        guard setsockopt(descriptor, SOL_SOCKET, option, [value], 4) == 0 else {
+            throw .system("set the socket option \(option)")
+        }
+    }
 
     /// The kernel then completes connections by itself.
     package func listen() throws(ShellError) {

@@ -5,6 +5,7 @@ import Services
 import Testing
 
 @Suite struct NetworkPolicyTests {
+    private let reset = "tcp flags == ack ct state new reject with tcp reset"
     private static let web = "10.244.1.5"
 
     /// A Pod of the web shop here, and others here and there.
@@ -46,12 +47,12 @@ import Testing
     @Test func `a policy isolates the Pods that it selects in the directions that it names`() {
         var sample = Self.sample
         sample.policy("p", of: "web", ingress: [])
-        #expect(sample.chain("ingress", of: Self.web) == ["drop"])
+        #expect(sample.chain("ingress", of: Self.web) == [reset, "drop"])
         #expect(sample.chain("egress", of: Self.web) == nil)
         #expect(sample.chain("ingress", of: "10.244.1.6") == nil)
         sample.policy("p", of: nil, egress: [])
         #expect(sample.chain("ingress", of: Self.web) == nil)
-        #expect(sample.chain("egress", of: "10.244.1.6") == ["drop"])
+        #expect(sample.chain("egress", of: "10.244.1.6") == [reset, "drop"])
     }
 
     @Test func `peers are Pods of the own namespace, of chosen ones, or both together`() {
@@ -62,16 +63,16 @@ import Testing
         let test = LabelMatcher([.init("stage", .isNoneOf(["live"]))])
         #expect(
             from(PodSelection(.named("shop"), client))
-                == ["ip saddr {10.244.1.6,10.244.2.6} return", "drop"])
+                == ["ip saddr {10.244.1.6,10.244.2.6} return", reset, "drop"])
         #expect(
             from(PodSelection(.labelled(test), SamplePolicies.app(nil)))
-                == ["ip saddr {10.244.2.7,10.244.2.8} return", "drop"])
+                == ["ip saddr {10.244.2.7,10.244.2.8} return", reset, "drop"])
         #expect(
             from(PodSelection(.labelled(test), client))
-                == ["ip saddr {10.244.2.7} return", "drop"])
+                == ["ip saddr {10.244.2.7} return", reset, "drop"])
         #expect(
             from(PodSelection(.labelled(LabelMatcher([])), client))
-                == ["ip saddr {10.244.1.6,10.244.2.6,10.244.2.7} return", "drop"])
+                == ["ip saddr {10.244.1.6,10.244.2.6,10.244.2.7} return", reset, "drop"])
     }
 
     @Test func `blocks lack their exceptions, and overlap`() {
@@ -80,16 +81,16 @@ import Testing
         }
         #expect(
             from(SamplePolicies.block("10.0.0.0/8", except: "10.1.0.0/16", "10.0.0.0/16"))
-                == ["ip saddr { 10.2.0.0-10.255.255.255 } return", "drop"])
+                == ["ip saddr { 10.2.0.0-10.255.255.255 } return", reset, "drop"])
         #expect(
             from(
                 SamplePolicies.block("0.0.0.0/0", except: "255.255.255.255/32"),
                 SamplePolicies.block("10.0.0.0/8"))
-                == ["ip saddr { 0.0.0.0-255.255.255.254 } return", "drop"])
+                == ["ip saddr { 0.0.0.0-255.255.255.254 } return", reset, "drop"])
         #expect(
             from(SamplePolicies.block("10.0.0.0/8"), SamplePolicies.block("0.0.0.0/0"))
-                == ["return", "drop"])
-        #expect(from(.nobody) == ["drop"])
+                == ["return", reset, "drop"])
+        #expect(from(.nobody) == [reset, "drop"])
     }
 
     @Test func `ports are numbers, ranges, names and protocols`() {
@@ -98,11 +99,11 @@ import Testing
         }
         #expect(
             to(.init(.tcp, .range(80...90)), .init(.tcp, .range(91...91)), .init(.sctp, .any))
-                == ["tcp dport { 80-91 } return", "meta l4proto sctp return", "drop"])
+                == ["tcp dport { 80-91 } return", "meta l4proto sctp return", reset, "drop"])
         #expect(
             to(.init(.tcp, .named("http")), .init(.udp, .named("http")))
-                == ["tcp dport { 8080 } return", "drop"])
-        #expect(to(.init(.udp, .named("http"))) == ["drop"])
+                == ["tcp dport { 8080 } return", reset, "drop"])
+        #expect(to(.init(.udp, .named("http"))) == [reset, "drop"])
     }
 
     @Test func `a named port of an egress rule is that of the Pod on the other side`() {
@@ -113,7 +114,7 @@ import Testing
                 "ip daddr {10.244.1.5,10.244.1.6,10.244.2.6,10.244.2.7,10.244.2.8} "
                     + "ip daddr . meta l4proto . th dport "
                     + "{10.244.1.5.tcp.8080,10.244.2.8.tcp.9000} return",
-                "drop",
+                reset, "drop",
             ])
     }
 
@@ -123,16 +124,16 @@ import Testing
         sample.policy("b", of: nil, ingress: [.init(ports: [.init(.udp, .any)])])
         #expect(
             sample.chain("ingress", of: Self.web)
-                == ["tcp dport { 80 } return", "meta l4proto udp return", "drop"])
+                == ["tcp dport { 80 } return", "meta l4proto udp return", reset, "drop"])
         #expect(
-            sample.chain("ingress", of: "10.244.1.6") == ["meta l4proto udp return", "drop"])
+            sample.chain("ingress", of: "10.244.1.6") == ["meta l4proto udp return", reset, "drop"])
     }
 
     @Test func `the way of a packet`() {
         var sample = Self.sample
         sample.policy("p", of: "web", ingress: [], egress: [])
         let rules = sample.policies.makeRules()
-        #expect(Set(rules.chains.values) == [["drop"]])
+        #expect(Set(rules.chains.values) == [[reset, "drop"]])
         let names = rules.chains.keys.sorted()
         #expect(
             rules.forward == [
@@ -212,6 +213,6 @@ import Testing
         sample.pod("shop", "db", "10.244.1.5")
         #expect(sample.chain("ingress", of: "10.244.1.5") == nil)
         sample.removePod("shop", "db", "10.244.1.5")
-        #expect(sample.chain("ingress", of: "10.244.1.5") == ["drop"])
+        #expect(sample.chain("ingress", of: "10.244.1.5") == [reset, "drop"])
     }
 }

@@ -27,6 +27,7 @@ import Testing
         #expect(rules.script.hasPrefix("table ip podmesh\nflush table ip podmesh\n"))
         #expect(!rules.script.contains("add element"))
         let refusal = [
+            "meta l4proto tcp ip daddr . meta l4proto . th dport @unserved reject with tcp reset",
             "ip daddr . meta l4proto . th dport @unserved reject with icmp port-unreachable",
             "ip daddr 10.96.0.0/16 reject with icmp port-unreachable",
         ]

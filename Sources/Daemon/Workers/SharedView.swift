@@ -110,7 +110,7 @@ struct SharedView: Sendable {
         case "pods" where hasPolicies: return Self.place(of: Pod(json), name)
         case "configmaps":
             let fields: [ClusterSettings.Field] = [
-                .loadBalancer, .pool, .allNodeAddresses, .enabledByDefault,
+                .loadBalancer, .pool, .allNodeAddresses, .enabledByDefault, .resetConnections,
             ]
             return Self.parts(name + fields.map { ["data", $0.rawValue] }, of: json)
         case Keyring.key.resource:
@@ -128,8 +128,10 @@ struct SharedView: Sendable {
             "topology.kubernetes.io/zone", Node.workerLabel, Node.loadBalancerLabel,
             "node.kubernetes.io/exclude-from-external-load-balancers",
         ].map { ["metadata", "labels", $0] }
-        + [Node.versionAnnotation, Node.wireGuardAnnotation, TunnelPeers.annotation]
-        .map { ["metadata", "annotations", $0] }
+        + [
+            Node.versionAnnotation, Node.wireGuardAnnotation, TunnelPeers.annotation,
+            ConnectionVerdict.annotation,
+        ].map { ["metadata", "annotations", $0] }
         + [["spec", "podCIDR"], ["status", "addresses"], ["status", "nodeInfo", "architecture"]]
 
     /// What ``NetworkPolicies`` reads of a Pod.

@@ -135,7 +135,8 @@ package struct NetworkPolicies: Sendable {
             let text = RuleText(direction: direction, pod: pod)
             var lines: [String] = []
             for rule in policies.joined() { lines += text.lines(rule, &used) }
-            lines.append("drop")
+            // The peer of a socket that is gone learns of that only from a reset to its ACK.
+            lines += ["tcp flags == ack ct state new reject with tcp reset", "drop"]
             let name = "\(direction)-\(contentName(lines.joined(separator: "\n")))"
             made.chains[name] = lines
             return (direction, name)

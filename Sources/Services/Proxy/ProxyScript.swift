@@ -93,6 +93,8 @@ struct ProxyScript {
     /// unused addresses of the configured range.
     private var refusal: [String] {
         [
+            // The kernel sends a client one ICMP error a second, and a retry would wait for it.
+            "meta l4proto tcp \(Self.destination) @unserved reject with tcp reset",
             "\(Self.destination) @unserved \(Self.reject)",
             "ip daddr \(configuration.serviceCIDR) \(Self.reject)",
         ]

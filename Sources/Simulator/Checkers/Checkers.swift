@@ -11,6 +11,7 @@ struct Checkers {
     var refusals = RefusalChecker()
     var restarts = RestartChecker()
     var outages = OutageChecker()
+    var connections: [VirtualConnection] = []
     var localData: LocalDataChecker = LocalDataChecker()
     /// Steps of each machine, by number, since its core's invariants were looked at.
     private var sinceInvariants: [Int] = []

@@ -31,7 +31,7 @@ package struct Convergence {
     /// What the cluster runs.
     private var applications: String? {
         nodes ?? workloads() ?? orphans ?? services(running) ?? policies(running)
-            ?? world.leftoverVolumes
+            ?? world.leftoverVolumes ?? world.halfOpenConnection
     }
 
     /// What its users were promised.

@@ -69,6 +69,7 @@ extension World {
     package var outageChecks: Int { checkers.outages.checkedCount }
 
     func beginOutage(of number: Int) {
+        openConnections(with: number)
         let cluster = Convergence(self)
         guard checkers.outages.isCalm(at: now), leader != nil,
             cluster.objects(.nodes).allSatisfy({ Node($0).taints.isEmpty }),

@@ -1,15 +1,10 @@
 import JSON
-import Objects
+package import Objects
 
 extension SimulatedCluster {
     /// Sets a pool, and exposes the Deployment `web` under each traffic policy.
     func startLoadBalancers() {
         world.hasAddressPool = true
-        let settings: JSON = [
-            "apiVersion": "v1", "kind": "ConfigMap",
-            "metadata": ["name": .string(ClusterSettings.key.name)],
-            "data": ["loadBalancer.addresses": "10.0.200.1-10.0.200.9"],
-        ]
         let services: [(path: String, body: JSON)] = ["Cluster", "Local"].map { policy in
             var service: JSON = Requests.service("web", clusterIP: nil)
             service["metadata"] = ["name": .string("web-\(policy.lowercased())")]
@@ -17,6 +12,22 @@ extension SimulatedCluster {
             service["spec"]?["externalTrafficPolicy"] = .string(policy)
             return (Requests.services, service)
         }
-        create([("/api/v1/namespaces/kube-system/configmaps", settings)] + services)
+        create([settings(.pool, "10.0.200.1-10.0.200.9")] + services)
+    }
+
+    /// Creates the cluster settings with this one field.
+    package func configure(_ field: ClusterSettings.Field, _ value: String) {
+        create([settings(field, value)])
+    }
+
+    private func settings(_ field: ClusterSettings.Field, _ value: String)
+        -> (path: String, body: JSON)
+    {
+        let settings: JSON = [
+            "apiVersion": "v1", "kind": "ConfigMap",
+            "metadata": ["name": .string(ClusterSettings.key.name)],
+            "data": [field.rawValue: .string(value)],
+        ]
+        return ("/api/v1/namespaces/kube-system/configmaps", settings)
     }
 }

@@ -37,10 +37,7 @@ extension World {
         case .saveSnapshot(let metadata, let store):
             save(metadata, store.encode(), machine, isInstall: false)
         case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
-            let isWritten = machine.disk.write(bytes, at: offset)
-            let answer: DaemonInput =
-                isWritten ? .snapshotWritten(ticket) : .snapshotRefused(metadata)
-            queue.add(.input(machine: number, life: life, answer), at: now + syncTime(machine))
+            writeSnapshot(ticket, metadata, bytes, at: offset, on: machine)
         case .installSnapshot(let metadata):
             save(metadata, machine.disk.incoming, machine, isInstall: true)
         case .readSnapshot(let ticket, let metadata, let offset, let countMax):
@@ -72,6 +69,7 @@ extension World {
         case .issuePodToken(let ticket, let issue): sign(issue, ticket, on: machine)
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
+        case .sweepConnections(let sweep): sweepConnections(sweep, on: machine)
         case .podFenced: disturbances.fencedPods += 1
         case .setRoutes, .setProxyRules, .zoneChanged, .guardMounts, .recalled: break
         case .announceAddresses(let addresses): machine.announced = addresses
@@ -196,6 +194,17 @@ extension World {
         for record in records { trace.bytes(record) }
         guard machine.disk.persist(persist, records: records) else { return }
         queue.add(.synced(machine: machine.number, boot: machine.boot), at: now + syncTime(machine))
+    }
+
+    private func writeSnapshot(
+        _ ticket: Ticket, _ metadata: RaftSnapshotMetadata, _ bytes: [UInt8], at offset: UInt64,
+        on machine: VirtualMachine
+    ) {
+        let isWritten: Bool = machine.disk.write(bytes, at: offset)
+        let result: DaemonInput = isWritten ? .snapshotWritten(ticket) : .snapshotRefused(metadata)
+        queue.add(
+            .input(machine: machine.number, life: machine.life, result),
+            at: now + syncTime(machine))
     }
 
     func syncTime(_ machine: VirtualMachine) -> Span {

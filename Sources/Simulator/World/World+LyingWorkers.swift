@@ -86,9 +86,11 @@ extension World {
         let own: ObjectKey = ObjectKey(.nodes, name: liar.name.text)
         let other: ObjectKey = ObjectKey(.nodes, name: machines[0].name.text)
         let address: JSON = ["type": "InternalIP", "address": .string(machines[0].address)]
+        let verdict: JSON = ["metadata": ["annotations": [ConnectionVerdict.annotation: "{}"]]]
         var writes: [ObjectWrite] = [
             .patch(other, ["status": ["conditions": []]], subresource: "status"), .delete(other),
             .patch(own, ["metadata": ["labels": ["disk": "ssd"]]]),
+            .patch(own, verdict), .patch(other, verdict),
             .patch(own, ["spec": ["podCIDR": "10.244.255.0/24"]]),
             .patch(own, ["status": ["addresses": [address]]], subresource: "status"),
         ]

@@ -82,6 +82,7 @@ extension World {
     package func crash(_ number: Int) {
         let machine = machines[number]
         guard machine.isPowered else { return }
+        openConnections(with: number)
         let lost = machine.disk.cutPower(&machine.random)
         trace.note("loses its power, and \(lost) records", machine.name.text, at: now)
         stop(machine)
