@@ -41,7 +41,12 @@ extension JourneyTests {
             let before = try await cluster.runningWeb()
             try #require(before.contains { $0.node == "machine-2" })
             try await cluster.waitForEvent("Pulled", saying: "Successfully pulled image")
+            func heard() async throws -> String {
+                try await cluster.kubectl("logs", "listener", "--tail=1").trimmed
+            }
+            try await eventually("the client listens") { try await heard().hasSuffix("machine-2") }
             try await cluster.perform("kill", "machine-2")
+            try await eventually("it carries on") { try await heard().contains(/machine-[13]/) }
             try await eventually("the originals are replaced and evicted") {
                 try await cluster.pods("app=web").allSatisfy { $0.node != "machine-2" }
             }

@@ -1,10 +1,12 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # The failover of one replica with a large image, on an installed cluster. Sourced by bench.
 
+# install_anew [NODES]
+# shellcheck disable=SC2120 # Other files pass one.
 install_anew() {
     "$scripts/down"
     "$scripts/package"
-    "$scripts/up" 3 --installed
+    "$scripts/up" "${1:-3}" --installed
 }
 
 # choose_victim RUN: sets $victim, the leader in every other run, and $survivor, whose API is used.

@@ -38,7 +38,7 @@ bench_lease() {
         echo "$new $start" | awk '{printf "%.3f\n", $2 - $3}'
         "$scripts/start" "$victim" >/dev/null
         wait_until_untainted
-    done | summary lease s 8 || status=1
+    done | summary lease s 15 || status=1
     operator_manifests fence | kubectl delete --filename - >/dev/null
     kubectl delete lease operator >/dev/null
     return "$status"

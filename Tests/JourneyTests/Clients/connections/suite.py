@@ -1,0 +1,107 @@
+"""Clients that keep their connections, on three installed servers and a worker."""
+
+import time
+
+from checks import check, equal, eventually, expect, run
+from machines import Machine
+from stage import POSTGRES, RUN, SERVERS, WEB, WORKER, Stage, leader, script
+
+
+def start_waiting_pod(stage, **fields):
+    """A bare Pod waits for its node. Its client only listens."""
+    stage.run("Pod", "bare", stage.victim, WEB, 8081, **fields)
+    stage.expose("bare", "bare", 8081)
+    stage.connect("waiting", {"waiting": "websocket_client,bare:8081"})
+    stage.wait_until_connected()
+    stage.clients.remove("waiting")
+
+
+@check
+def power_cut():
+    with Stage(leader(), WORKER) as stage:
+        stage.start_replicas()
+        stage.start_databases()
+        # It does not run again, so no kernel has its address after the boot.
+        start_waiting_pod(stage, restartPolicy="Never")
+        stage.fail("kill")
+        stage.recovery_times()
+        equal(stage.errors() & {"waiting", "subscriber"}, {"subscriber"})
+        script("start", stage.victim)
+        eventually("the waiting client gets a reset", lambda: "waiting" in stage.errors())
+
+
+@check
+def partition():
+    with Stage(WORKER, SERVERS[1]) as stage:
+        isolation = {"podSelector": {"matchLabels": {"role": "client"}}, "policyTypes": ["Ingress"]}
+        stage.create("networking.k8s.io/v1", "NetworkPolicy", "clients", isolation)
+        stage.start_replicas()
+        start_waiting_pod(stage)
+        stage.fail("pause")
+        time.sleep(max(0, stage.start + 2 - time.time()))
+        script("resume", stage.victim)
+        time.sleep(4)
+        equal(stage.errors(), set())
+
+        pods = [stage.pod(app, stage.victim) for app in ["web", "broker", "bare"]]
+        before = [stage.established(pod) for pod in pods]
+        expect(all(before), before)
+        stage.fail("partition")
+        stage.recovery_times()
+        # By then, connection tracking has forgotten what was reset.
+        time.sleep(12)
+        script("heal")
+        eventually(
+            "only the waiting Pod keeps its connections",
+            lambda: equal(
+                [stage.established(pod) & old for pod, old in zip(pods, before, strict=True)],
+                [set(), set(), before[2]],
+            ),
+            within=20,
+        )
+        equal(stage.errors() & {"waiting", "subscriber"}, {"subscriber"})
+
+
+@check
+def host_network():
+    with Stage(WORKER, SERVERS[1]) as stage:
+        stage.run("Deployment", "web", stage.victim, WEB, 8081, hostNetwork=True)
+        stage.run("Pod", "locks", stage.home, POSTGRES, 5432, hostNetwork=True)
+        stage.expose("web", "web", 8081)
+        stage.expose("locks", "locks", 5432)
+        stage.run("Deployment", "holder", stage.victim, f"exec {RUN} lock=lock_holder,locks")
+        stage.clients.append("lock")
+        stage.connect("clients", {"listener": "websocket_client,web:8081"})
+        stage.wait_until_connected()
+        stage.fail("kill")
+        stage.recovery_times()
+
+
+def fail_over(device, setting):
+    for machine in map(Machine, [*SERVERS, WORKER]):
+        machine.run(f"""cd /etc/podmesh
+            sed -Ei '/^network:/{{n; s/^ +/&{setting}\\n&/}}' config.yaml
+            daemon=$(pgrep --full '^podmesh run')
+            kill $daemon; while [ -e /proc/$daemon ]; do sleep 0.1; done; podmesh up""")
+    routes = f"ip route show dev {device}"
+    eventually(device, lambda: equal(len(Machine(WORKER).run(routes).splitlines()), 3))
+    with Stage(SERVERS[2], WORKER) as stage:
+        stage.start_replicas()
+        start_waiting_pod(stage, restartPolicy="Never")
+        stage.fail("kill")
+        stage.recovery_times()
+        script("start", stage.victim)
+        eventually("the waiting client gets a reset", lambda: "waiting" in stage.errors())
+
+
+@check
+def tunnel():
+    fail_over("podmesh-tunnel", "alwaysTunnel: true")
+
+
+@check
+def wireguard():
+    fail_over("podmesh-wg", "encryption: wireguard")
+
+
+run()
