@@ -82,7 +82,7 @@ package final class ConnectionSweeper: Sendable {
         try? socket.setOption(SO_SNDBUFFORCE, to: 16 << 20)
         attempt += 1
         var count: Int = 0
-        try TrackedConnections.forEach { client, server in
+        try TrackedConnections.dump { client, server in
             guard let target = sweep.target(client: client, server: server) else { return }
             socket.send(
                 TCPProbe.packet(to: target.socket, attempt: attempt),

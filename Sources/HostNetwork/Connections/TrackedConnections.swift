@@ -12,7 +12,7 @@ enum TrackedConnections {
     private static let openStates: ClosedRange<UInt8> = 2...6
 
     /// Calls `body` with the client's and the server's socket of each open TCP connection.
-    static func forEach(_ body: (TCPSocket, TCPSocket) -> Void) throws(ShellError) {
+    static func dump(_ body: (TCPSocket, TCPSocket) -> Void) throws(ShellError) {
         let operation: String = "read the connection tracking table"
         // NETLINK_NETFILTER.
         let descriptor: Int32 = socket(
