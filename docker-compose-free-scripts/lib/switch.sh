@@ -12,7 +12,9 @@ port_of() { echo "pm$segment-$1"; }
 networks() { sed -n 's/^address: *\(.*\)\..*/\1/p' "$configs"/machine-*.yaml | sort --unique; }
 
 make_switch() {
-    ip link show "$bridge" >/dev/null 2>&1 || ip link add "$bridge" type bridge
+    # Without a hardware address of its own, a bridge changes it when a machine is unplugged.
+    ip link show "$bridge" >/dev/null 2>&1 ||
+        ip link add "$bridge" address "$(printf '02:01:00:00:%02x:01' "$segment")" type bridge
     for each in $(networks); do ip address replace "$each.1/24" dev "$bridge"; done
     ip link set "$bridge" up
     [ "$(networks | wc --lines)" = 1 ] || sysctl --quiet --write net.ipv4.ip_forward=1
@@ -45,7 +47,10 @@ plug() {
 }
 
 # pull_cable NAME: no packet passes any more. Unlike unplug, it leaves the machine its eth0.
-pull_cable() { ip link set "$(port_of "$1")" down 2>/dev/null || true; }
+pull_cable() {
+    ip link set "$(port_of "$1")" down 2>/dev/null ||
+        ! ip link show "$(port_of "$1")" >/dev/null 2>&1 || fail "cannot unplug $1"
+}
 
 unplug() { ip link delete "$(port_of "$1")" 2>/dev/null || true; }
 
