@@ -53,6 +53,14 @@ import Testing
         #expect(!waits(old) && readyEndpoints == [new.name])
     }
 
+    @Test mutating func `it stays while the daemon of its node restarts`() throws {
+        let old = try #require(deploy().first)
+        evict(old)
+        cluster.stopDaemon(of: try #require(old.nodeName))
+        cluster.run(for: .seconds(2))
+        #expect(waits(old) && readyEndpoints == [old.name])
+    }
+
     @Test mutating func `replicas wait only once the last one is evicted`() {
         let pods = deploy(replicas: 2)
         evict(pods[0])

@@ -54,7 +54,7 @@ package enum DrainController: Controller {
 extension ClusterState {
     /// Whether the Pod was evicted, still serves, and can expect a replacement to start beside it.
     func mayAwaitReplacement(_ pod: PodRecord) -> Bool {
-        guard failover.evicted.contains(pod.key), isMachineAlive(pod.nodeName ?? ""),
+        guard failover.evicted.contains(pod.key), !isMachineLost(pod.nodeName ?? ""),
             FailoverClass(of: pod, in: self).policy == .replace, let owner = owner(of: pod),
             !owner.isBeingDeleted, owner.spec["replicas"]?.integer != 0
         else { return false }
