@@ -141,7 +141,8 @@ import Testing
                 "containers": .array(containers), "imagePullSecrets": [["name": "login"]],
             ]))
         world.run(for: .seconds(2))
-        #expect(world.records.count >= 2)
-        #expect(Set(world.records).count == world.records.count)
+        // Each image is recorded before and after its pull. Two of those changes share a write.
+        #expect(world.records.count == 3)
+        #expect(Set(world.records).count == 3)
     }
 }
