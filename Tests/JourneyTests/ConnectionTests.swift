@@ -5,7 +5,9 @@ extension JourneyTests {
     @Suite(.serialized, .needsTraefik, .running(.connected)) struct Connections {
         let cluster = Cluster.connected
 
-        @Test(arguments: ["power_cut", "partition", "host_network", "tunnel", "wireguard"])
+        @Test(arguments: [
+            "power_cut", "partition", "host_network", "lost_reset", "tunnel", "wireguard",
+        ])
         func `clients with default settings work again`(check: String) async throws {
             var command = cluster.client(
                 "connections/suite", ["PYTHONPATH": "\(cluster.root)/Tests/JourneyTests/Clients"])

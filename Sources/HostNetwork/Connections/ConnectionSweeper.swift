@@ -72,24 +72,39 @@ package final class ConnectionSweeper: Sendable {
         }
     }
 
-    /// Returns how many of the probes cause a reset.
+    /// Returns how many open connections the probes reset.
     private func sendProbes(of sweep: ConnectionSweep) throws(ShellError) -> Int {
+        var (targets, count): ([TCPSocket], Int) = ([], 0)
+        try TrackedConnections.dump { client, server, isOpen in
+            guard let target = sweep.target(client: client, server: server),
+                isOpen || target.resets
+            else { return }
+            targets.append(target.socket)
+            if isOpen, target.resets { count += 1 }
+        }
+        attempt += 1
+        // The kernel handles a probe, its ACK and the reset on the CPU that sends it.
+        nonisolated(unsafe) let lanes: [BlockingSocket] = try [
+            Self.probeSocket(), Self.probeSocket(),
+        ]
+        DispatchQueue.concurrentPerform(iterations: lanes.count) { [targets, attempt] lane in
+            for index in stride(from: lane, to: targets.count, by: lanes.count) {
+                lanes[lane].send(
+                    TCPProbe.packet(to: targets[index], attempt: attempt),
+                    to: BlockingSocket.Endpoint(targets[index].local.address))
+            }
+        }
+        return count
+    }
+
+    private static func probeSocket() throws(ShellError) -> BlockingSocket {
         let socket: BlockingSocket = try BlockingSocket(
             .raw, at: BlockingSocket.Endpoint(IPv4Address(number: 0)))
         try socket.setOption(SO_MARK, to: Int32(TCPProbe.mark))
         // Probes that wait for ARP must not keep the others from being sent. A node in a user
         // namespace may not set this, and makes up for it in the next sweep.
         try? socket.setOption(SO_SNDBUFFORCE, to: 16 << 20)
-        attempt += 1
-        var count: Int = 0
-        try TrackedConnections.dump { client, server in
-            guard let target = sweep.target(client: client, server: server) else { return }
-            socket.send(
-                TCPProbe.packet(to: target.socket, attempt: attempt),
-                to: BlockingSocket.Endpoint(target.socket.local.address))
-            if target.resets { count += 1 }
-        }
-        return count
+        return socket
     }
 
     /// Returns the addresses that the CNI plugin has given out. Returns nil if Pods may have

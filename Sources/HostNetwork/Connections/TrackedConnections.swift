@@ -10,9 +10,13 @@ enum TrackedConnections {
 
     /// From SYN_RECV to LAST_ACK, the states in which a socket can wait for its peer.
     private static let openStates: ClosedRange<UInt8> = 2...6
+    /// A connection stays in CLOSE for 10 s after a reset was sent, whether or not that arrived.
+    private static let resetState: UInt8 = 8
 
-    /// Calls `body` with the client's and the server's socket of each open TCP connection.
-    static func dump(_ body: (TCPSocket, TCPSocket) -> Void) throws(ShellError) {
+    typealias Visitor = (_ client: TCPSocket, _ server: TCPSocket, _ isOpen: Bool) -> Void
+
+    /// Calls `body` for each TCP connection that is open or has just been reset.
+    static func dump(_ body: Visitor) throws(ShellError) {
         let operation: String = "read the connection tracking table"
         // NETLINK_NETFILTER.
         let descriptor: Int32 = socket(
@@ -42,13 +46,13 @@ enum TrackedConnections {
         }
     }
 
-    private static func read(_ entry: Bytes, _ body: (TCPSocket, TCPSocket) -> Void) {
+    private static func read(_ entry: Bytes, _ body: Visitor) {
         // CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE.
         guard let state = attribute(1, attribute(1, attribute(4, entry))).first,
-            openStates.contains(state)
+            openStates.contains(state) || state == resetState
         else { return }
         // CTA_TUPLE_ORIG and CTA_TUPLE_REPLY.
-        body(sender(of: attribute(1, entry)), sender(of: attribute(2, entry)))
+        body(sender(of: attribute(1, entry)), sender(of: attribute(2, entry)), state != resetState)
     }
 
     private static func sender(of tuple: Bytes) -> TCPSocket {

@@ -44,9 +44,11 @@ def flows(victim):
         known = len(Machine(WORKER).run(log))
         # After `kill`, the shared kernel would spend the CPUs on the victim's 50,000 sockets.
         stage.fail("partition")
+        # The sweep may have to wait for one that probes the node of the run before.
         time.sleep(5)
+        pattern = re.compile(r"reset (\d+) TCP .* in (\d+) ms")
+        sweep = eventually("a sweep", lambda: pattern.search(Machine(WORKER).run(log)[known:]))
         equal(len(stage.established("clients")), 0)
-        sweep = re.search(r"reset (\d+) TCP .* in (\d+) ms", Machine(WORKER).run(log)[known:])
         expect(int(sweep[1]) >= FLOWS, sweep[0])
         return {"flows": int(sweep[2]) / 1000}
 

@@ -37,8 +37,11 @@ def partition():
         stage.create("networking.k8s.io/v1", "NetworkPolicy", "clients", isolation)
         stage.start_replicas()
         start_waiting_pod(stage)
-        stage.fail("pause")
+        # The kernel of a paused VM is silent, too.
+        stage.fail("partition")
+        script("pause", stage.victim)
         time.sleep(max(0, stage.start + 2 - time.time()))
+        script("heal")
         script("resume", stage.victim)
         time.sleep(4)
         equal(stage.errors(), set())
@@ -75,6 +78,23 @@ def host_network():
         stage.wait_until_connected()
         stage.fail("kill")
         stage.recovery_times()
+
+
+@check
+def lost_reset():
+    with Stage(WORKER, SERVERS[1]) as stage:
+        stage.run("Deployment", "web", stage.victim, WEB, 8081)
+        stage.expose("web", "web", 8081)
+        stage.connect("clients", {"listener": "websocket_client,web:8081"})
+        stage.wait_until_connected()
+        in_pod = "nsenter --net --target $(pgrep --full '^/usr/bin/python3 .* listener=') nft"
+        Machine(stage.home).run(f"""{in_pod} 'table ip lossy {{ chain input {{
+            type filter hook input priority 0
+            tcp flags & rst != 0 numgen inc mod 1000 < 2 counter drop; }}; }}'""")
+        stage.fail("partition")
+        stage.recovery_times()
+        rules = Machine(stage.home).run(f"{in_pod} list ruleset")
+        expect("packets 2 " in rules, rules)
 
 
 def fail_over(device, setting):
