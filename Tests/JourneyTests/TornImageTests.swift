@@ -143,10 +143,32 @@ extension JourneyTests.PowerCuts {
         #expect(refused.status == 1 && refused.output.contains("drain"), "\(refused)")
         try await cluster.removePods()
         try await waitUntilWorkerIsEmpty()
+        try await leaseAllLayers()
         try await eventually("both images are removed") {
             try await repair(base).lines.count { $0.contains("\(base): removed") } == 2
         }
         #expect(try await cluster.runs(base, on: worker, pull: "IfNotPresent"))
+    }
+
+    /// As an interrupted pull does. `ctr` has no command for that.
+    private func leaseAllLayers() async throws {
+        let program = """
+            import grpc, sys
+            def field(number, value): return bytes([number << 3 | 2, len(value)]) + value
+            add = grpc.insecure_channel("unix:/run/podmesh/containerd/containerd.sock").unary_unary(
+                "/containerd.services.leases.v1.Leases/AddResource")
+            for name in sys.stdin.buffer.read().split():
+                layer = field(1, name) + field(2, b"snapshots/overlayfs")
+                space = [("containerd-namespace", "k8s.io")]
+                add(field(1, b"pull") + field(2, layer), metadata=space)
+            """
+        try await cluster.shell(
+            worker,
+            """
+            \(Cluster.ctr) leases create --id pull
+            \(Cluster.ctr) snapshots ls | grep -o '^sha256:[0-9a-f]*' |
+                /usr/bin/python3 -c '\(program)'
+            """)
     }
 
     @Test func `an image imported by hand just before a cut needs no registry`() async throws {

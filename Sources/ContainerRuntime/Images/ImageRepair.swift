@@ -70,9 +70,7 @@ package struct ImageRepair {
         for image in images {
             var found: [Outcome] = image.layers.compactMap { outcomes[$0.name] }
             // Without its manifest or its configuration, no container can be created from it.
-            if let lost = image.blobs.subtracting(image.layers.map(\.blob))
-                .first(where: lostBlobs.contains)
-            {
+            if let lost = image.ownBlobs.first(where: lostBlobs.contains) {
                 try await remove(image)
                 found.append(.removed(cause: "the blob \(lost) is missing"))
             } else if image.layers.isEmpty, chosen.isSuperset(of: image.blobs) {
@@ -146,15 +144,28 @@ package struct ImageRepair {
         guard let order = try await store.inventory().removalOrder(of: layer) else {
             return .inUse(cause: cause)
         }
-        for image in images where image.layers.contains(where: { $0.name == layer }) {
-            try await remove(image)
-        }
+        let affected: [ImageStore.Image] = images.filter { $0.layers.contains { $0.name == layer } }
+        try await endLeases(on: Set(order + affected.flatMap(\.ownBlobs)))
+        for image in affected { try await remove(image) }
         for name in order {
             let request: WireMessage = .texts(store.snapshotter ?? "", name)
             try await delete("snapshots.v1.Snapshots", "Remove", request)
             outcomes[name] = .removed(cause: cause)
         }
         return .removed(cause: cause)
+    }
+
+    /// An interrupted pull leaves a lease for a day. Once containerd's garbage collector has taken
+    /// a layer's child, it alone can remove that layer, and it spares what a lease holds.
+    private func endLeases(on names: Set<String>) async throws {
+        let service: String = "leases.v1.Leases"
+        for lease in try await store.call(service, "List", WireMessage()).messages(1) {
+            let held: WireMessage? = try? await store.call(
+                service, "ListResources", .texts(lease.text(1)))
+            guard held?.messages(1).contains(where: { names.contains($0.text(1)) }) == true
+            else { continue }
+            try await delete(service, "Delete", ImageStore.deletion(of: lease.text(1)))
+        }
     }
 
     private func remove(_ image: ImageStore.Image) async throws {

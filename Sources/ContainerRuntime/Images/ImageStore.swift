@@ -19,6 +19,9 @@ struct ImageStore: Sendable {
         var blobs: Set<String> = []
         /// Each comes after its parent.
         var layers: [Layer] = []
+
+        /// Its manifests and configurations.
+        var ownBlobs: Set<String> { blobs.subtracting(layers.map(\.blob)) }
     }
 
     let runtime: RuntimeClient
