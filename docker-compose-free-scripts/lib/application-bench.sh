@@ -25,7 +25,11 @@ start_application() {
         push_image "$images/busybox.tar" "$1"
     )
     kubectl cordon --selector "kubernetes.io/hostname!=$2"
-    kubectl create deployment bench --image "$1" -- sh -c 'trap exit TERM; sleep 3600 & wait'
+    # Unlike busybox's httpd, this server keeps its connections.
+    # shellcheck disable=SC2016
+    kubectl create deployment bench --image "$1" -- sh -c 'trap exit TERM
+        nc -ll -p 80 -e sh -c "$0" & wait' 'while read -r line; do
+        [ ${#line} -gt 1 ] || printf "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"; done'
     kubectl rollout status deployment/bench --timeout 300s
     kubectl uncordon --selector kubernetes.io/hostname
     for _ in $(seq 300); do
@@ -38,6 +42,7 @@ start_application() {
 # bench_application application|registry-down
 bench_application() {
     install_anew >/dev/null
+    expose_at_30000 bench 80
     for run in $(seq "$runs"); do
         choose_victim "$run"
         if [ "$1" = application ]; then tag=1; else tag=latest; fi
@@ -45,7 +50,7 @@ bench_application() {
         "$scripts/registry" throttle 50 >/dev/null
         [ "$1" = application ] || stop_registry
         sync
-        time_replacement "$victim" 1
+        with_client http "$(address_of "$survivor"):30000" time_replacement "$victim" 1
         {
             start_registry
             "$scripts/registry" throttle off
@@ -55,4 +60,5 @@ bench_application() {
         await "the return of $victim" has_no_taints
     done >"$state/times"
     summary "$1" s <"$state/times"
+    summary client s <"$state/client"
 }

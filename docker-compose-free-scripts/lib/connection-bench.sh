@@ -14,3 +14,20 @@ bench_connections() {
         sed -n "s/^$name //p" "$state/times" | summary "$name" s
     done
 }
+
+# with_client http|sql HOST:PORT COMMAND…: the command cuts a node's power at $start. Adds the
+# seconds until a connected client works again to $state/client.
+with_client() {
+    rm -f "$state/outage"
+    /usr/bin/python3 "$root/Tests/JourneyTests/Clients/connections/outage.py" "$1" "$2" \
+        >"$state/outage" &
+    client_pid=$!
+    await "the client's connection" test -s "$state/outage"
+    shift 2
+    "$@"
+    wait "$client_pid" || fail "the client did not work again within a minute"
+    awk -v start="$start" 'END {printf "%.3f\n", $1 - start}' "$state/outage" >>"$state/client"
+}
+
+# expose_at_30000 APP PORT
+expose_at_30000() { kubectl create service nodeport "$1" --tcp "$2" --node-port 30000 >/dev/null; }

@@ -33,11 +33,12 @@ time_ingress() {
     until $request 2>/dev/null; do sleep 0.1; done
     start=$(now)
     "$scripts/kill" "$1" >/dev/null &
+    cut=$!
     for _ in $(seq 200); do
         (sent=$(now) && { $request 2>/dev/null || echo "$sent"; }) &
         sleep 0.025
     done | awk -v start="$start" '$1 - start > last {last = $1 - start} END {printf "%.3f\n", last}'
-    wait
+    wait $cut
 }
 
 bench_ingress() {
@@ -55,11 +56,14 @@ bench_ingress() {
         place_on "$victim" kube-system traefik
         place_on "$victim" default hello
         kubectl uncordon "$spare" >/dev/null
-        time_ingress "$victim" "$(move_ingress "$victim")"
+        pooled=$(move_ingress "$victim")
+        with_client http "$pooled" time_ingress "$victim" "$pooled"
         "$scripts/start" "$victim" >/dev/null
         until [ -z "$(kubectl get nodes --output 'jsonpath={..taints}' 2>&1)" ]; do sleep 0.1; done
         sleep 5
-    done | summary ingress s
+    done >"$state/times"
+    summary ingress s <"$state/times"
+    summary client s <"$state/client"
     "$scripts/down" >/dev/null
 }
 

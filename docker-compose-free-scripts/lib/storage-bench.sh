@@ -28,19 +28,22 @@ bench_replicated() {
     enable_storage
     in_machine machine-1 rbd --conf /var/lib/podmesh/ceph/ceph.conf create --size 128M bystander
     start_writer
+    expose_at_30000 db 5432
     sed 's/Name: loop/Name: replicated/' "$storage/database.yaml" | kubectl apply --filename - >&2
     await "the first commit" test -s "$state/commits"
     for run in $(seq "$runs"); do
         choose_victim "$run"
         move_database "$victim"
         time_stall "$survivor" >>"$state/stalls" &
-        time_commit "$victim" >>"$state/times"
-        wait $!
+        bystander=$!
+        with_client sql "$(address_of "$survivor"):30000" time_commit "$victim" >>"$state/times"
+        wait $bystander
         "$scripts/start" "$victim" >/dev/null
         await "the return of $victim" has_no_taints
         await "three copies" is_replicated
     done
     summary replicated s <"$state/times"
+    summary client s <"$state/client"
     summary stall s <"$state/stalls"
 }
 
