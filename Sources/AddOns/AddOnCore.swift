@@ -51,6 +51,8 @@ package struct AddOnCore: Sendable {
     private static let settingsSlot: Slot = Slot(
         subject: ClusterSettings.key, key: ClusterSettings.key)
 
+    package var hasPublishedSettings: Bool { settings.isPublished }
+
     package init(node: String, settings: SettingsPublisher, traefik: Traefik) {
         self.node = node
         self.settings = settings

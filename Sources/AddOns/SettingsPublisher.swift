@@ -7,10 +7,16 @@ import Store
 /// Decides when this node applies the ``ClusterSettings`` that its configuration sets: at its
 /// start, and when one is missing. It never answers another value with its own, so nodes that
 /// disagree do not fight.
+///
+/// A field is withdrawn only if this installation's file has named it. So a server that is
+/// reinstalled under its old name keeps its predecessor's settings.
 package struct SettingsPublisher: Sendable {
     private let manager: String
     private let fields: [(key: ClusterSettings.Field, value: String)]
-    private var isPublished: Bool = false
+    /// The keys that the file had when it was last published.
+    private let formerKeys: Set<String>
+    private var inherited: [(key: ClusterSettings.Field, value: String)] = []
+    private(set) var isPublished: Bool = false
     private var settings: ClusterSettings = ClusterSettings([:])
     /// Tells the ConfigMap from one that replaced it.
     private var creation: Revision?
@@ -21,7 +27,8 @@ package struct SettingsPublisher: Sendable {
     /// How long the nodes have to put their fields back into a deleted ConfigMap.
     private static let restorePeriod: Span = .seconds(5)
 
-    package init(node: String, fields: [ClusterSettings.Field: String]) {
+    package init(node: String, fields: [ClusterSettings.Field: String], formerKeys: Set<String>) {
+        self.formerKeys = formerKeys
         manager = safeName("podmesh-node-", node)
         self.fields = fields.sorted { $0.key.rawValue < $1.key.rawValue }
     }
@@ -39,9 +46,15 @@ package struct SettingsPublisher: Sendable {
         creation = document?.createRevision
         settings = ClusterSettings(document?.json ?? [:])
         if settings[.enabledByDefault] != nil { lostDefaults = nil }
-        let managers: ManagedFields = ManagedFields(json: settings.metadata.json["managedFields"])
-        if fields.isEmpty, !managers.entries.contains(where: { $0.manager.name == manager }) {
-            isPublished = true
+        let own: JSON? = settings.metadata.json["managedFields"]?.array?
+            .first { $0["manager"]?.string == manager }
+        if fields.isEmpty, own == nil { isPublished = true }
+        inherited = settings.json["data"].stringMap.sorted(by: <).compactMap { key, value in
+            guard own?["fieldsV1"]?["f:data"]?["f:\(key)"] != nil, !formerKeys.contains(key),
+                let field = ClusterSettings.Field(rawValue: key),
+                !fields.contains(where: { $0.key == field })
+            else { return nil }
+            return (field, value)
         }
     }
 
@@ -51,7 +64,7 @@ package struct SettingsPublisher: Sendable {
             return Self.apply([(.enabledByDefault, lostDefaults)], manager: "podmesh-defaults")
         }
         let isMissing: Bool = fields.contains { settings[$0.key] == nil }
-        return isPublished && !isMissing ? nil : Self.apply(fields, manager: manager)
+        return isPublished && !isMissing ? nil : Self.apply(fields + inherited, manager: manager)
     }
 
     /// ``request`` has succeeded.

@@ -14,6 +14,8 @@ struct AddOnCluster {
     /// `METHOD NAME` of each request since they were last taken.
     private var requests: [String] = []
     private(set) var warnings: [String] = []
+    /// What each node's disk says that its file has set.
+    var publishedKeys: [String: Set<String>] = [:]
     private var tickets: UInt64 = 1_000_000
     private var changes: Int64 = 1_700_000_000
 
@@ -30,8 +32,10 @@ struct AddOnCluster {
         version: String = "0.14.0", apiPort: Int = 6_443
     ) {
         changes += 1
+        let former = publishedKeys.updateValue(Set(fields.keys.map(\.rawValue)), forKey: node)
         cores[node] = AddOnCore(
-            node: node, settings: SettingsPublisher(node: node, fields: fields),
+            node: node,
+            settings: SettingsPublisher(node: node, fields: fields, formerKeys: former ?? []),
             traefik: Traefik(
                 version: version, apiPort: apiPort, startedAt: WallTime(seconds: changes)))
     }

@@ -30,6 +30,18 @@ import Testing
         #expect(cluster.takeRequests().count == 4 && cluster.warnings == [])
     }
 
+    @Test mutating func `a reinstalled server keeps its predecessor's fields`() throws {
+        cluster.start("a", [.resticRepository: "/backups", .respread: "false"])
+        let before = try data()
+        cluster.publishedKeys = [:]
+        for fields: [ClusterSettings.Field: String] in [[:], [:], [.respread: "false"]] {
+            cluster.start("a", fields)
+            #expect(try data() == before)
+        }
+        cluster.start("a")
+        #expect(try data() == ["restic.repository": "/backups"])
+    }
+
     @Test mutating func `the node that starts last wins, and warns`() throws {
         cluster.start("a", [.loadBalancer: "true"])
         try cluster.run()

@@ -10,6 +10,7 @@ import NIOHTTP1
 import NodeConfiguration
 import Objects
 import OutboundHTTP
+import PKI
 import Store
 
 /// Runs the ``AddOnCore``: shows it the add-on directory and the Store once a second, and sends
@@ -21,6 +22,11 @@ struct AddOnWatch {
     private var directory: AddOnDirectory
     private var core: AddOnCore
 
+    /// The cluster settings of the last published file. They go when the node's identity goes.
+    private var publishedKeys: Set<String>
+    private let identityPath: String
+
+    private static let keysName: String = "published-settings"
     private static let period: Span = .seconds(1)
     /// After a write, which the next one may have waited for.
     private static let busyPeriod: Span = .milliseconds(100)
@@ -36,9 +42,13 @@ struct AddOnWatch {
     private init(_ shell: DaemonShell) {
         let configuration: MachineConfiguration = shell.configuration
         let fields: [ClusterSettings.Field: String] = configuration.clusterSettings
+        identityPath = IdentityDirectory(dataDirectory: configuration.dataDirectory).path
+        let lines: String = (try? SystemFile.text(of: "\(identityPath)/\(Self.keysName)")) ?? ""
+        publishedKeys = Set(lines.splitBytes(separator: "\n").map(String.init))
         core = AddOnCore(
             node: configuration.name.text,
-            settings: SettingsPublisher(node: configuration.name.text, fields: fields),
+            settings: SettingsPublisher(
+                node: configuration.name.text, fields: fields, formerKeys: publishedKeys),
             traefik: Traefik(
                 version: Version.text, apiPort: configuration.api.port, startedAt: .now))
         // Longer than a webhook may take.
@@ -60,9 +70,21 @@ struct AddOnWatch {
             }
             isBusy = false
             if let cluster = await shell.addOnInput { isBusy = await step(cluster) }
+            if core.hasPublishedSettings { await savePublishedKeys() }
             let pause: Span = isBusy ? Self.busyPeriod : Self.period
             await Tick.wait(every: .nanoseconds(pause.nanoseconds))
         }
+    }
+
+    /// After a failure, the next turn tries again.
+    private mutating func savePublishedKeys() async {
+        let keys: Set<String> = Set(shell.configuration.clusterSettings.keys.map(\.rawValue))
+        guard keys != publishedKeys else { return }
+        let saved: Void? = try? await onBlockingThread { [identityPath] in
+            let lines: [[UInt8]] = keys.sorted().map { Array("\($0)\n".utf8) }
+            try Folder.replace(Self.keysName, in: identityPath, with: lines, calls: DiskCalls())
+        }
+        if saved != nil { publishedKeys = keys }
     }
 
     private mutating func scan() async {
