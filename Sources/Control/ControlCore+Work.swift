@@ -171,6 +171,7 @@ extension ControllerName {
         case .connectionResets: ConnectionResetController.self
         case .endpointMirrors: EndpointMirrorController.self
         case .drain: DrainController.self
+        case .volumeUse: VolumeUseController.self
         case .disruption: DisruptionController.self
         case .autoscaler: AutoscalerController.self
         case .serviceAccount: ServiceAccountController.self

@@ -31,6 +31,7 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case connectionResets
     case endpointMirrors
     case drain
+    case volumeUse
     case mobility
     case warmImages
     case disruption

@@ -11,6 +11,8 @@ package enum LocalProvisioner {
     package static let root = "/var/lib/podmesh/volumes"
     /// On a Node: where it creates volumes.
     package static let directoryAnnotation: String = "podmesh.io/local-directory"
+    /// On a PersistentVolume whose directory has existed. No kubelet creates that one again.
+    package static let createdAnnotation: String = "podmesh.io/created"
     /// What the names of the PersistentVolumes begin with.
     package static let volumePrefix: String = "pvc-"
 

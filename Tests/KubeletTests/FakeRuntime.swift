@@ -275,6 +275,7 @@ struct FakeRuntime {
                 for entry in entries { files["\(path)/\(entry.path)"] = entry.content }
             case .nfs(_, let path, _): directories.insert(path)
             case .localVolume(let mount): directories.insert(mount.path)
+            case .provisionedVolume(let path, _): directories.insert(path)
             case .hostPath, .subPath, .group, .kubeletDirectory: break
             }
         }

@@ -34,6 +34,7 @@ package struct LocalVolumeDirectories: Sendable {
             for name in try Folder.list(directory)
             where name.hasBytePrefix(LocalProvisioner.volumePrefix) {
                 try FileTree.remove("\(directory)/\(name)")
+                LocalVolumeIdentity(path: "\(directory)/\(name)").remove()
             }
         }
         try Folder.remove("\(dataDirectory)/\(Self.fileName)")

@@ -10,6 +10,7 @@ extension PodFiles {
         try path.splitBytes(separator: "/").last.map(KubeletPodDirectory.init)?.remove()
         try unmount(below: path)
         try FileTree.remove(path)
+        LocalVolumeIdentity(path: path).remove()
         try syncIfLocalVolume(path)
         guard let logDirectory else { return }
         try LogLinks(besideFolderOf: logDirectory).removeAll(to: logDirectory)

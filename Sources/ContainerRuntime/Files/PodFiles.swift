@@ -52,6 +52,9 @@ enum PodFiles {
         case .nfs(let source, let path, let options):
             try mountRemote(source, at: path, options: options)
         case .localVolume(let mount): try LocalVolume(mount).prepare()
+        case .provisionedVolume(let path, let mayCreate):
+            if mayCreate { try makeEmptyDirectory(path, group: nil) }
+            try LocalVolumeIdentity(path: path).verify(isNew: mayCreate)
         case .hostPath(let path, let type):
             try HostPath.check(path, type: type)
         case .emptyDirectory(let path, let group):

@@ -149,6 +149,8 @@ package enum PreparationStep: Sendable, Equatable {
     case fileSet(path: String, files: [VolumeFile], group: Int64?)
     /// Mounts a folder of an NFS server (`server:/folder`), once.
     case nfs(source: String, path: String, options: [String])
+    /// Checks the directory of a provisioned local volume, or creates that of a new one.
+    case provisionedVolume(path: String, mayCreate: Bool)
     /// Links to a directory, or mounts a block device, once.
     case localVolume(LocalMount)
     /// Checks, or makes, a `hostPath` by its type (`v1.HostPathType`, such as
@@ -170,7 +172,8 @@ package enum PreparationStep: Sendable, Equatable {
         case .directory(let path, _, _), .emptyDirectory(let path, _), .group(let path, _, _),
             .memoryDirectory(let path, _, _), .hugePageDirectory(let path, _, _),
             .file(let path, _, _), .record(let path, _), .touch(let path, _),
-            .fileSet(let path, _, _), .nfs(_, let path, _), .hostPath(let path, _):
+            .fileSet(let path, _, _), .nfs(_, let path, _), .hostPath(let path, _),
+            .provisionedVolume(let path, _):
             [path]
         case .localVolume(let mount): [mount.source, mount.path]
         case .subPath(let volume, _, let target, _): [volume, target]

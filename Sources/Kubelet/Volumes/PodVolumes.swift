@@ -213,9 +213,10 @@ struct PodVolumes {
             let type = volume.spec["hostPath"]?["type"]?.string ?? ""
             return [.hostPath(path: path, type: type)]
         }
+        let isNew: Bool = volume.annotations[LocalProvisioner.createdAnnotation] == nil
         var steps: [PreparationStep] = [
             volume.isProvisionedHere
-                ? .emptyDirectory(path: path, group: nil)
+                ? .provisionedVolume(path: path, mayCreate: isNew)
                 : .localVolume(LocalMount(volume, at: location))
         ]
         // Who mounts a volume first decides about its group.
