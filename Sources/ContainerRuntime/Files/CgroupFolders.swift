@@ -76,6 +76,36 @@ package enum CgroupFolders {
     /// Ends every process in a group and in the groups below it. What cannot be read has none.
     package static func kill(_ group: String) {
         for folder in (try? folders(of: group)) ?? [] { kill(in: folder) }
+        // With version 1, a frozen process dies only once it is thawed.
+        if let freezer = freezer(of: group) { try? write(freezer.thawed, to: freezer.file) }
+    }
+
+    /// The file that freezes a group and those below it, and the values that it takes.
+    package struct Freezer: Sendable {
+        package let file: String
+        package let frozen: String
+        package let thawed: String
+        fileprivate let state: (file: String, line: String)
+
+        /// Whether all processes have stopped.
+        package var isFrozen: Bool {
+            (try? SystemFile.text(of: state.file))?.containsBytes(state.line) == true
+        }
+    }
+
+    /// Nil if there is no such group.
+    package static func freezer(of group: String) -> Freezer? {
+        let all: [String] = (try? folders(of: group)) ?? []
+        // In a hybrid layout, the runtime may leave the groups of version 2 empty.
+        let legacy: [Freezer] = all.map { "\($0)/freezer.state" }.map {
+            Freezer(file: $0, frozen: "FROZEN", thawed: "THAWED", state: ($0, "FROZEN"))
+        }
+        let unified: [Freezer] = all.map {
+            Freezer(
+                file: "\($0)/cgroup.freeze", frozen: "1", thawed: "0",
+                state: ("\($0)/cgroup.events", "frozen 1"))
+        }
+        return (legacy + unified).first { access($0.file, F_OK) == 0 }
     }
 
     private static func kill(in folder: String) {

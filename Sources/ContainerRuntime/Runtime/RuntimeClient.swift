@@ -26,6 +26,7 @@ package final class RuntimeClient: Sendable {
     let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
     let durableImages: NIOLockedValueBox<DurableImages?> = NIOLockedValueBox(nil)
+    package let probeGate: ProbeGate = ProbeGate()
     private let preferredAddress: PreferredAddress = PreferredAddress()
     /// Where each image runs, by the digest of its index or manifest.
     let architectures: NIOLockedValueBox<[String: Set<String>]> = NIOLockedValueBox([:])
@@ -126,7 +127,9 @@ package final class RuntimeClient: Sendable {
                 return .failure(Kubelet.RuntimeError(describing: error, of: request))
             }
         }
+        let probed: String? = await probeGate.enter(request)
         let result: Result<RuntimeResponse, Kubelet.RuntimeError> = await performInLane(request)
+        probeGate.leave(probed)
         guard case .success(let response) = result else { return result }
         do {
             // This waits outside of the lane too, because a sync can take long.
