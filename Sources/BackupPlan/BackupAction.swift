@@ -16,23 +16,27 @@ package enum BackupAction: Sendable, Equatable {
     case oweHooks([BackupHook])
     case runHook(BackupHook)
 
-    /// Shows that the repository responds, and removes its stale locks.
+    /// Shows that the repository responds, and lists its locks.
     case open(mayCreate: Bool)
+    /// Removes all locks, unless there are others than these by now.
+    case unlock(Set<String>)
     /// Without a PVC, the cluster's snapshot.
-    case save(BackupClaim?, BackupLabel)
+    case save(BackupClaim?, BackupLabel, SaveOptions)
+    case confirm(BackupClaim?, BackupReceipt)
+    /// Reads all data of a backup.
+    case readBack(String)
     case list
     case prune(forgetting: [String])
-    case check(readsData: Bool)
+    case check(CheckScope)
 
-    /// Responds whether the volume has been written to.
     case inspect(BackupClaim)
     /// Replaces the volume's contents, as long as the ledger gives this node the restore.
-    case restore(BackupClaim, from: String)
+    case restore(BackupClaim, RestoreOptions)
 
     /// These take as long as there is data, report progress, and can be cancelled.
     package var usesRepository: Bool {
         switch self {
-        case .open, .save, .list, .prune, .check, .restore: true
+        case .open, .unlock, .save, .confirm, .readBack, .list, .prune, .check, .restore: true
         case .cleanUp, .write, .warn, .listPods, .oweHooks, .runHook, .inspect: false
         }
     }
@@ -42,10 +46,12 @@ package enum BackupResponse: Sendable {
     case done
     case hooks([BackupHook])
     case pods([Pod])
-    /// With restic's short ID. A backup with a flaw is in the repository, but must not be used.
-    case saved(String, flaw: String?)
-    case backups([StoredBackup])
-    case hasData(Bool)
+    case locks([ResticLock])
+    case saved(SavedBackup)
+    case listing(RepositoryListing)
+    case volume(VolumeState)
+    /// The repository has responded, but with wrong or missing data.
+    case damage(String)
 }
 
 package typealias BackupResult = Result<BackupResponse, StorageError>
@@ -76,6 +82,8 @@ package struct BackupView: Sendable {
     package var alive: Set<String> = []
     /// The coordinator of replicated storage.
     package var storageNode: String?
+    /// A random name, in case the cluster has to begin a new series.
+    package var spareSeries: String = ""
     package var objects: BackupObjects = BackupObjects()
 
     package init() {}

@@ -10,7 +10,8 @@ import ReplicatedStorage
 /// Invariants:
 /// 1. A node has one ``BackupJob`` at a time, and begins its work only once the ledger names it.
 /// 2. Pruning and checks begin only while the ledger shows no other run, and exclude all others.
-/// 3. A ``RestoreHold`` is lifted only after the ledger says that the volume is complete.
+/// 3. A ``RestoreHold`` is lifted only after the ledger says that the volume is complete, and
+///    sound or accepted.
 /// 4. Post hooks run after every pre hook that was begun, also if the daemon restarts in between.
 package struct BackupCore: Sendable {
     /// Without a mebibyte read or written for so long, restic counts as stuck.
@@ -36,6 +37,7 @@ package struct BackupCore: Sendable {
     private var job: BackupJob?
     private var run: Run?
     private var jobDue: Instant = .zero
+    private var memory: RepositoryMemory = RepositoryMemory()
 
     /// The first action of the first group is under way, or next.
     private var chores: [[BackupAction]] = [[.cleanUp]]
@@ -50,6 +52,9 @@ package struct BackupCore: Sendable {
 
     /// The settings that the running action was begun with.
     package var settings: ResticSettings? { job?.settings }
+
+    /// The host name for the locks of the running action.
+    package var lockHost: String? { job?.lockHost }
 
     /// Whether it has begun something, and so wants its views often.
     package var hasWork: Bool { job != nil || !chores.isEmpty }
@@ -81,7 +86,7 @@ package struct BackupCore: Sendable {
             if case .failure(let error) = result, job?.needsLedger == true {
                 jobDue = now + (error.isConflict ? .zero : .seconds(5))
             }
-            job?.onFinished(result)
+            job?.onFinished(result, &memory, at: now)
         }
         superviseJob(at: now, &out)
         advanceChores(at: now, &out)
@@ -102,7 +107,9 @@ package struct BackupCore: Sendable {
         guard let planner, planner.settings.repository == job.settings.repository,
             planner.isWanted(job.subject), job.isOwner(in: planner.ledger)
         else { return "it was cancelled" }
-        if job.subject.isBackup, planner.dueSubjects.contains(where: \.isRestore) {
+        if job.subject.isBackup || job.subject == .check,
+            planner.dueSubjects.contains(where: \.isRestore)
+        {
             return "it gave way to a restore"
         }
         guard let run, run.action.usesRepository else { return nil }
@@ -119,10 +126,10 @@ package struct BackupCore: Sendable {
         guard run == nil, jobDue <= now, !isStarting else { return }
         let planner: BackupPlanner? = planner
         if job == nil, view.isCurrent, !isStopping, let planner {
-            job = planner.dueSubjects.first.flatMap { BackupJob($0, planner) }
+            job = planner.dueSubjects.first.flatMap { BackupJob($0, planner, memory) }
         }
         guard job?.needsLedger == false || view.isCurrent else { return }
-        guard let action = job?.next(planner, &out) else {
+        guard let action = job?.next(planner, &memory, &out) else {
             if job.take() != nil { advanceJob(at: now, &out) }
             return
         }

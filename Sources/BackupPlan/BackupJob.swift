@@ -1,18 +1,30 @@
 import Base
+import JSON
 import Objects
 import ReplicatedStorage
 
+/// What a node keeps from one ``BackupJob`` for the next. Losing it only costs time.
+struct RepositoryMemory: Sendable {
+    var locks: LockWatch = LockWatch()
+    /// When a listing last showed that no other cluster writes this one's series.
+    var listedAt: WallTime?
+}
+
 /// One run for one subject.
 ///
-///     claim it in the ledger ──► work ──► post hooks ──► record the outcome ──► Event
+///     claim it in the ledger ──► work ──► post hooks ──► record the outcome ──► Events
 ///
 /// A failure skips the rest of the work, and nothing after it.
 struct BackupJob: Sendable {
     /// Those other than `action` become one when their turn comes, from what is known by then.
     private enum Step: Sendable, Equatable {
         case action(BackupAction)
-        case claim, save, beginOverwrite, record, report
+        case claim, guardSeries, save, confirm, prune, beginOverwrite, record, report
     }
+
+    /// One listing serves the backups that begin within so many seconds.
+    private static let listingSeconds: UInt64 = 600
+    private static let open: Step = .action(.open(mayCreate: false))
 
     let subject: BackupSubject
     private let node: String
@@ -21,80 +33,84 @@ struct BackupJob: Sendable {
     let settings: ResticSettings
     private let ledger: BackupLedger
     private let record: BackupRecord
-    private let start: WallTime
+    private let label: BackupLabel
+    private let idleHosts: Set<String>
 
     private var work: [Step] = [.claim]
     private var closing: [Step] = []
     private var current: Step?
-    private var consistency: BackupLabel.Consistency
-    private var error: String?
-    private var saved: (id: String, isGood: Bool)?
-    /// Records of backups that the repository has lost.
-    private var missing: [BackupSubject] = []
+    private var listing: RepositoryListing = RepositoryListing([])
+    private var outcome: BackupOutcome
 
-    init?(_ subject: BackupSubject, _ planner: BackupPlanner) {
+    init?(_ subject: BackupSubject, _ planner: BackupPlanner, _ memory: RepositoryMemory) {
         guard let record = planner.ledger[subject] else { return nil }
         (self.subject, self.record, node) = (subject, record, planner.node)
-        (settings, ledger, start) = (planner.settings, planner.ledger, planner.view.wall)
+        (settings, ledger) = (planner.settings, planner.ledger)
         target = planner.view.objects.claim(of: subject)
-        consistency = .snapshot
-        let open: Step = .action(.open(mayCreate: false))
-        // An interrupted run may have left a lock.
-        let unlock: [Step] =
-            [subject, .prune, .check].allSatisfy { planner.ledger[$0]?.error.isEmpty != false }
-            ? [] : [open]
+        label = BackupLabel(of: target, by: planner.view.objects.node(named: node), in: ledger)
+        outcome = BackupOutcome(subject, planner)
+        let idle: Set<String> = subject.isExclusive ? planner.view.alive : [node]
+        idleHosts = Set(idle.map { ResticLock.host(node: $0, series: planner.ledger.series) })
         switch (subject, target) {
         case (.repository, _):
             work += [.action(.open(mayCreate: !ledger.hasOpened(settings.repository)))]
-        case (.prune, _): work += [open, .action(.list)]
+        case (.prune, _): work += [.action(.list), .guardSeries, Self.open, .prune]
         case (.check, _):
-            work += [open, .action(.check(readsData: record.flags.contains(.readsData)))]
-        case (.restore, let target?):
-            work += record.flags.contains(.keepsData) ? [.action(.inspect(target))] : []
-            work += [open, .beginOverwrite, .action(.restore(target, from: record.snapshot))]
-        case (_, let target?) where target.volume?.image == nil:
-            consistency = .live
-            work += unlock + [.action(.listPods(namespace: target.claim.namespace)), .save]
-        default: work += unlock + [.save]
+            work += [
+                Self.open, .action(.list), .action(.check(ledger.scope(of: record, settings))),
+            ]
+        case (.restore, let target?): work += [.action(.inspect(target))]
+        default:
+            let age: Int64? = memory.listedAt.map { planner.view.wall.seconds - $0.seconds }
+            if age?.magnitude ?? .max > Self.listingSeconds || record.size == nil {
+                work += [.action(.list), .guardSeries]
+            }
+            // An interrupted run may have left a lock.
+            if [subject, .prune, .check].contains(where: { ledger[$0]?.error.isEmpty == false }) {
+                work += [Self.open]
+            }
+            work += attemptSteps + [.confirm]
         }
     }
 
-    private var label: BackupLabel { BackupLabel(of: target, consistency, in: ledger) }
+    private var attemptSteps: [Step] {
+        guard let target, target.volume?.image == nil else { return [.save] }
+        return [.action(.listPods(namespace: target.claim.namespace)), .save]
+    }
 
+    var lockHost: String { ResticLock.host(node: node, series: ledger.series) }
     var isClaimed: Bool { !closing.isEmpty }
+    var isWorking: Bool { !work.isEmpty }
 
-    /// Whether the ledger still gives this node the backup or restore that it began. After a false
-    /// verdict it does not, and what the backup saves may be pruned at any time.
+    /// Whether the ledger still gives this node the run that it began. After a false verdict it
+    /// does not, and what a backup saves may be pruned at any time.
     func isOwner(in ledger: BackupLedger) -> Bool {
         if subject.isBackup { return ledger[subject]?.run == label.run }
-        guard subject.isRestore else { return true }
         return ledger[subject].map { $0.runner == node && $0.snapshot == record.snapshot } ?? false
     }
 
     /// The first cause counts.
     mutating func fail(_ message: String) {
-        // Much of it is the text of restic and of tenants' file names.
-        let bytes: [UInt8] = message.utf8.prefix(BackupLedger.errorBytesMax).map {
-            $0 < 0x20 || $0 > 0x7E ? UInt8(ascii: " ") : $0
-        }
-        error = error ?? String(decoding: bytes, as: UTF8.self)
+        outcome.error = outcome.error ?? BackupOutcome.printable(message)
         work = []
     }
 
-    var isWorking: Bool { !work.isEmpty }
-
     /// Whether its next step writes the ledger, and so has to wait for a quorum.
     var needsLedger: Bool {
-        [.claim, .beginOverwrite, .record].contains(work.first ?? closing.first)
+        [.claim, .guardSeries, .beginOverwrite, .record].contains(work.first ?? closing.first)
     }
 
+    // MARK: Steps
+
     /// Nil at its end.
-    mutating func next(_ planner: BackupPlanner?, _ out: inout Outbox<BackupEffect>)
-        -> BackupAction?
-    {
+    mutating func next(
+        _ planner: BackupPlanner?, _ memory: inout RepositoryMemory,
+        _ out: inout Outbox<BackupEffect>
+    ) -> BackupAction? {
         while let step = work.first ?? closing.first {
             current = step
             if let action = action(for: step, planner, &out) { return action }
+            if step == .guardSeries, isWorking { memory.listedAt = planner?.view.wall }
             dropCurrent()
         }
         return nil
@@ -112,7 +128,6 @@ struct BackupJob: Sendable {
         for step: Step, _ planner: BackupPlanner?, _ out: inout Outbox<BackupEffect>
     ) -> BackupAction? {
         if case .action(let action) = step { return action }
-        if step == .save { return .save(target, label) }
         guard let planner, planner.ledger.series == ledger.series,
             var newest = planner.ledger[subject]
         else {
@@ -125,6 +140,19 @@ struct BackupJob: Sendable {
             newest.run = subject.isBackup ? label.run : ""
             newest.flags.subtract([.requested, .readsData])
             return .write(planner.ledger.write([(subject, newest)]))
+        case .guardSeries:
+            guard planner.ledger.isShared(listing.backups) else { return nil }
+            let name: String = planner.view.spareSeries
+            return .write(
+                .patch(BackupLedger.key, planner.ledger.patch(beginning: name, isShared: true)))
+        case .save: return .save(target, label, outcome.attempt.options)
+        case .confirm: return outcome.receipt.map { .confirm(target, $0) }
+        case .prune:
+            if let unreadable = listing.unreadable {
+                onDamage(unreadable, in: .structure)
+                return nil
+            }
+            return .prune(forgetting: listing.surplus(settings, ledger))
         case .beginOverwrite:
             guard isOwner(in: planner.ledger) else {
                 fail("the restore was taken over")
@@ -132,61 +160,45 @@ struct BackupJob: Sendable {
             }
             guard newest.flags.remove(.keepsData) != nil else { return nil }
             return .write(planner.ledger.write([(subject, newest)]))
-        case .record: return outcome(newest, planner).map(BackupAction.write)
-        case .report, .action, .save:
-            let name: String = subject.isRestore ? "restore of" : "backup:"
-            let title: String = subject == .repository ? "repository" : record.title
-            out.append(.log("\(name) \(title): \(error ?? "done")", isError: error != nil))
-            return error.map { planner.warning(subject, $0) }
+        case .record:
+            guard isOwner(in: planner.ledger) else {
+                return outcome.attempt.saved.map {
+                    .write(planner.ledger.write([], discarding: [$0.id]))
+                }
+            }
+            return .write(outcome.write(over: newest, planner))
+        case .report, .action:
+            out.append(outcome.logLine(title: record.title))
+            return outcome.warning(newest, planner)
         }
     }
 
-    private func outcome(_ old: BackupRecord, _ planner: BackupPlanner) -> ObjectWrite? {
-        guard isOwner(in: planner.ledger) else {
-            return saved.map { planner.ledger.write([], discarding: [$0.id]) }
-        }
-        var record: BackupRecord = old
-        if record.runner == node { (record.runner, record.run) = ("", "") }
-        (record.error, record.lastAttempt) = (error ?? "", planner.view.wall)
-        var others: [(BackupSubject, BackupRecord?)] = []
-        let isSameRepository: Bool = planner.settings.repository == settings.repository
-        if let saved, saved.isGood, isSameRepository {
-            (record.lastSuccess, record.snapshot) = (start, saved.id)
-        } else if error == nil, !subject.isBackup {
-            record.lastSuccess = planner.view.wall
-        }
-        var lost: [BackupSubject] = missing.filter {
-            planner.ledger[$0]?.snapshot == ledger[$0]?.snapshot
-        }
-        if subject == .repository, error == nil, !ledger.hasOpened(settings.repository) {
-            record.title = settings.repository
-            lost = planner.ledger.sorted.map(\.subject).filter(\.isBackup)
-        }
-        for subject in lost {
-            guard var other = planner.ledger[subject], other.lastSuccess != nil else { continue }
-            (other.lastSuccess, other.lastAttempt, other.snapshot) = (nil, nil, "")
-            other.error = "the repository does not have its last backup"
-            others.append((subject, other))
-        }
-        return planner.ledger.write(
-            [(subject, record)] + others, discarding: saved.map { $0.isGood ? [] : [$0.id] } ?? [],
-            pruned: subject == .prune && error == nil ? ledger.discarded.sorted() : [])
-    }
+    // MARK: Results
 
-    mutating func onFinished(_ result: BackupResult) {
+    mutating func onFinished(
+        _ result: BackupResult, _ memory: inout RepositoryMemory, at now: Instant
+    ) {
         switch (current, result) {
         case (.claim, .failure): work = []
         // They come again, with a newer ledger.
-        case (.beginOverwrite, .failure), (.record, .failure): break
+        case (.guardSeries, .failure), (.beginOverwrite, .failure), (.record, .failure): break
         case (.action(.runHook(let hook)), .failure(let failure)):
             dropCurrent()
             onFailure(of: hook, failure)
-        case (.report, .failure), (.action(.oweHooks([])), .failure), (.action(.warn), .failure):
+        case (.report, .failure), (.action(.oweHooks([])), .failure), (.action(.warn), .failure),
+            (.action(.write), .failure):
             dropCurrent()
         case (_, .failure(let failure)): fail(failure.description)
+        case (_, .success(.locks(let locks))):
+            dropCurrent()
+            // A restore takes no lock, and writes nothing to the repository.
+            guard isWorking, !subject.isRestore,
+                memory.locks.areStale(locks, idleHosts: idleHosts, at: now)
+            else { return }
+            work.insert(.action(.unlock(Set(locks.map(\.id)))), at: 0)
         case (_, .success(let response)):
             dropCurrent()
-            onSuccess(response)
+            if case .done = response { onDone() } else { onResponse(response) }
         }
     }
 
@@ -194,53 +206,128 @@ struct BackupJob: Sendable {
         let message: String =
             "the \(hook.phase.rawValue) hook of Pod \(hook.pod) failed: \(failure)"
         guard !hook.isRequired else { return fail(message) }
-        if hook.phase == .pre { consistency = .live }
-        if let target {
-            closing.append(.action(.warn(target.warning("BackupHookFailed", message))))
+        if hook.phase == .pre { outcome.attempt.hasRunHooks = false }
+        warn("BackupHookFailed", message)
+    }
+
+    private mutating func warn(_ reason: String, _ message: String) {
+        if let target { closing.append(.action(.warn(target.warning(reason, message)))) }
+    }
+
+    /// Work that has ended counts although it was cancelled. A restore's last steps report no
+    /// progress, and cannot be stopped.
+    private mutating func onDone() {
+        switch current {
+        case .claim: closing = [.record, .report]
+        case .action(.oweHooks(let hooks)) where !hooks.isEmpty:
+            closing = hooks.map { .action(.runHook($0)) } + [.action(.oweHooks([]))] + closing
+        case .guardSeries:
+            let message: String =
+                "a copy of this cluster, or this one before a rollback, has written backups of the "
+                + "series \(ledger.series); those stay, and a new series begins"
+            let own: ObjectKey = ObjectKey(.nodes, name: node)
+            work = []
+            closing = [.action(.warn(.ofBackup(own, uid: node, "BackupSeriesChanged", message)))]
+        case .confirm:
+            (outcome.isComplete, outcome.error) = (true, nil)
+            markVolume()
+        case .action(.restore(_, let options)):
+            (outcome.isComplete, outcome.error) = (true, nil)
+            markVolume()
+            // From here on the hold alone keeps Pods away, however the user lifts it.
+            if !record.defect.isEmpty, let volume = target?.volume, volume.image != nil {
+                let name: String = VolumeAttachment.importName(ofVolume: volume.name)
+                closing.append(.action(.write(.delete(ObjectKey(.volumeAttachments, name: name)))))
+            }
+            guard options.method == .keepingOld, let path = target?.volume?.localPath else { break }
+            warn(
+                "VolumeSetAside",
+                "\(node) had other data than was backed up; it is in \(path).before-\(label.run)")
+        case .action(.check(let scope)): outcome.checked = scope
+        default: break
         }
     }
 
-    private mutating func onSuccess(_ response: BackupResponse) {
-        if current == .claim { closing = [.record, .report] }
-        if case .action(.oweHooks(let hooks)) = current, !hooks.isEmpty {
-            closing = hooks.map { .action(.runHook($0)) } + [.action(.oweHooks([]))] + closing
-        }
-        // Work that has ended counts although it was cancelled. A restore's last steps report no
-        // progress, and cannot be stopped.
-        if case .action(.restore) = current { error = nil }
+    /// A local volume that no Pod has used since version 0.17 must not be created anew either.
+    private mutating func markVolume() {
+        let name: String = LocalProvisioner.createdAnnotation
+        guard let volume = target?.volume, volume.image == nil,
+            volume.metadata.annotations[name] == nil
+        else { return }
+        closing.append(
+            .action(.write(.patch(volume.key, ["metadata": ["annotations": [name: "true"]]]))))
+    }
+
+    private mutating func onResponse(_ response: BackupResponse) {
         switch response {
-        case .saved(let id, let flaw):
-            (saved, error) = ((id, flaw == nil), nil)
-            if let flaw { fail(flaw) }
-        case _ where error != nil, .done, .hooks, .hasData(false): break
-        case .hasData(true): work = []
-        case .pods(let pods): planHooks(of: pods)
-        case .backups(let backups):
-            let present: Set<String> = Set(backups.map(\.shortID))
-            missing = ledger.sorted.filter { $0.isBackup && !present.contains($1.snapshot) }
-                .map(\.subject)
-            work = [.action(.prune(forgetting: backups.surplus(settings, ledger).map(\.id)))]
+        case .saved(let saved):
+            let isRepeated: Bool = outcome.attempt.onSaved(saved)
+            if let flaw = saved.flaw { fail(flaw) }
+            guard isWorking else { return }
+            let check: [Step] = ledger.damage == nil ? [] : [.action(.readBack(saved.id))]
+            work = (isRepeated ? attemptSteps : check) + work
+        case _ where outcome.error != nil, .done, .hooks, .locks: break
+        case .listing(let newest):
+            listing = newest
+            outcome.note(newest, title: label.title)
+        case .volume(let state): planRestore(state)
+        case .pods(let pods):
+            let users: [Pod] = pods.filter { $0.uses(claim: target?.claim.name ?? "") }
+            outcome.attempt.setPods(users)
+            if outcome.attempt.saved == nil { planHooks(of: users) }
+        case .damage where subject.isBackup: outcome.attempt.isDamaged = true
+        case .damage(let message):
+            if case .action(.check(let scope)) = current { outcome.checked = scope }
+            onDamage(message, in: outcome.checked ?? .all)
+        }
+    }
+
+    private mutating func onDamage(_ message: String, in scope: CheckScope) {
+        outcome.damage = RepositoryDamage(scope: scope, message: BackupOutcome.printable(message))
+        let advice: String =
+            subject.isRestore
+            ? "choose another with --at, or get its sound files with --partial"
+            : RepositoryDamage.remedy
+        fail("the \(subject.isRestore ? "backup" : "repository") is damaged; \(advice): \(message)")
+    }
+
+    private mutating func planRestore(_ state: VolumeState) {
+        guard let target else { return }
+        do {
+            guard let method = try RestoreMethod(record, to: target, state) else {
+                outcome.hasSurvived = true
+                guard state.stamp == nil else { return }
+                return warn(
+                    "VolumeKept",
+                    "its data is from before podmesh 0.17, and is taken to be newer than its "
+                        + "backup; if not, run \"\(target.command("restore"))\"")
+            }
+            let options: RestoreOptions = RestoreOptions(
+                id: record.snapshot, method: method, isPartial: record.flags.contains(.partial),
+                stamp: label.run)
+            work = [Self.open]
+            if method == .inPlace, state.hasData { work += [.action(.readBack(record.snapshot))] }
+            // A repeated attempt must keep the old directory, too.
+            if method != .keepingOld { work += [.beginOverwrite] }
+            work += [.action(.restore(target, options))]
+        } catch {
+            fail(error.description)
         }
     }
 
     private mutating func planHooks(of pods: [Pod]) {
-        var (pre, post): ([BackupHook?], [BackupHook?]) = ([], [])
+        var (before, after): ([BackupHook], [BackupHook]) = ([], [])
         do {
-            for pod in pods where pod.uses(claim: target?.claim.name ?? "") {
-                pre.append(try BackupHook(.pre, of: pod))
-                post.append(try BackupHook(.post, of: pod))
+            for pod in pods {
+                if let hook = try BackupHook(.pre, of: pod) { before.append(hook) }
+                if let hook = try BackupHook(.post, of: pod) { after.append(hook) }
             }
         } catch {
             return fail(error.description)
         }
-        let (before, after): ([BackupHook], [BackupHook]) = (
-            pre.compactMap { $0 }, post.compactMap { $0 }
-        )
         guard !before.isEmpty || !after.isEmpty else { return }
-        if !before.isEmpty { consistency = .hooks }
+        outcome.attempt.hasRunHooks = !before.isEmpty
         // No application should wait between its hooks for a repository that is down.
-        work =
-            [.action(.open(mayCreate: false)), .action(.oweHooks(after))]
-            + before.map { .action(.runHook($0)) } + work
+        work = [Self.open, .action(.oweHooks(after))] + before.map { .action(.runHook($0)) } + work
     }
 }

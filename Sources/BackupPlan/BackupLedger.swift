@@ -1,4 +1,4 @@
-package import Base
+import Base
 package import JSON
 package import Objects
 import ReplicatedStorage
@@ -47,74 +47,18 @@ package enum BackupSubject: Sendable, Hashable, Comparable {
     var isExclusive: Bool { self == .prune || self == .check }
 }
 
-/// How the runs for one subject have gone, and what is wanted of the next.
-package struct BackupRecord: Sendable, Equatable {
-    package enum Flag: String, Sendable {
-        /// A command waits for the next run.
-        case requested
-        /// The next check reads all data.
-        case readsData
-        /// The restore leaves a volume alone that has survived with its data.
-        case keepsData
-        /// The restored PersistentVolume had the reclaim policy `Retain`.
-        case retains
-    }
-
-    /// `NAMESPACE/NAME` of a PVC, or the location of the repository.
-    package var title: String
-    package var createdAt: WallTime
-    package var lastAttempt: WallTime?
-    package var lastSuccess: WallTime?
-    /// restic's short ID of the last good backup, or of the one to restore.
-    package var snapshot: String = ""
-    /// Of the last run; empty if it went well.
-    package var error: String = ""
-    /// The node that is working on it.
-    package var runner: String = ""
-    /// The ``BackupLabel/run`` of that node's backup.
-    var run: String = ""
-    /// The node that gets a local PVC that has no volume yet.
-    package var home: String = ""
-    /// How many bytes a restore has written.
-    package var progress: Int64 = 0
-    package var flags: Set<Flag> = []
-
-    package init(_ title: String, at now: WallTime) { (self.title, createdAt) = (title, now) }
-
-    fileprivate init?(_ text: String) {
-        guard let json = try? JSON(parsing: Array(text.utf8)), let time = json["createdAt"].time
-        else { return nil }
-        func field(_ name: String) -> String { json[name]?.string ?? "" }
-        self.init(field("title"), at: time)
-        (lastAttempt, lastSuccess) = (json["lastAttempt"].time, json["lastSuccess"].time)
-        (snapshot, error) = (field("snapshot"), field("error"))
-        (runner, run, home) = (field("runner"), field("run"), field("home"))
-        progress = json["progress"]?.integer ?? 0
-        flags = Set(json["flags"].strings.compactMap(Flag.init))
-    }
-
-    fileprivate var json: JSON {
-        let fields: [(String, String?)] = [
-            ("title", title), ("createdAt", createdAt.rfc3339),
-            ("lastAttempt", lastAttempt?.rfc3339), ("lastSuccess", lastSuccess?.rfc3339),
-            ("snapshot", snapshot), ("error", error), ("runner", runner), ("run", run),
-            ("home", home),
-        ]
-        var json: JSON = [:]
-        for case (let name, let text?) in fields where !text.isEmpty { json[name] = .string(text) }
-        if progress > 0 { json["progress"] = .integer(progress) }
-        if !flags.isEmpty {
-            json["flags"] = .array(flags.map(\.rawValue).sorted().map(JSON.string))
-        }
-        return json
-    }
-
-    package var isRunning: Bool { !runner.isEmpty }
-}
-
 /// The state of the cluster's backups: the ConfigMap `podmesh-backup` in `kube-system`. Nodes and
 /// commands take turns by writing it on the condition that it has not changed.
 package struct BackupLedger: Sendable, Equatable {
+    /// Keys beside the records, which nodes of version 0.16 leave alone.
+    package enum Note: String, Sendable {
+        case series, ancestors, sharedSeries, rehearsal
+        case damage, verifiedPart, verifiedAt
+    }
+
+    /// In a change, an empty text removes the note.
+    package typealias Notes = [Note: String]
+
     package static let key: ObjectKey = ObjectKey(
         .configMaps, namespace: "kube-system", name: "podmesh-backup")
     /// So that it fits into a ConfigMap also when all backups fail.
@@ -122,8 +66,7 @@ package struct BackupLedger: Sendable, Equatable {
     static let errorBytesMax: Int = 400
     private static let discardPrefix: String = "discard."
 
-    /// Tells this cluster's backups from those of others in the repository, among them the cluster
-    /// that it was restored from. That one may still run, if the restore is a rehearsal.
+    /// Tells this cluster's backups from those of others in the repository.
     package let series: String
     /// The resourceVersion, which also orders the backups of a series whatever the clocks said.
     package let version: UInt64
@@ -131,14 +74,17 @@ package struct BackupLedger: Sendable, Equatable {
     /// Backups that may be incomplete, or that a user has given up, by their short ID or their
     /// ``BackupLabel/run``. Pruning removes them.
     package private(set) var discarded: Set<String> = []
+    private(set) var notes: Notes = [:]
 
     package init(configMap: JSON) {
         let metadata: ObjectMeta = ObjectMeta(configMap["metadata"] ?? [:])
-        series = String(metadata.uid.prefix(8))
+        series = configMap["data"]?[Note.series.rawValue]?.string ?? String(metadata.uid.prefix(8))
         version = UInt64(metadata.resourceVersion) ?? 0
         for (key, text) in configMap["data"].stringMap {
             if let subject = BackupSubject(key: key) {
                 records[subject] = BackupRecord(text)
+            } else if let note = Note(rawValue: key) {
+                notes[note] = text
             } else if key.hasBytePrefix(Self.discardPrefix) {
                 discarded.insert(String(key.dropFirstBytes(Self.discardPrefix.utf8.count)))
             }
@@ -161,17 +107,26 @@ package struct BackupLedger: Sendable, Equatable {
 
     /// A nil record is removed.
     package func write(
-        _ changes: [(BackupSubject, BackupRecord?)], discarding added: [String] = [],
-        pruned: [String] = []
+        _ changes: [(BackupSubject, BackupRecord?)], _ notes: Notes = [:],
+        discarding added: [String] = [], pruned: [String] = []
     ) -> ObjectWrite {
+        .patch(Self.key, patch(changes, notes, discarding: added, pruned: pruned))
+    }
+
+    func patch(
+        _ changes: [(BackupSubject, BackupRecord?)], _ notes: Notes, discarding added: [String],
+        pruned: [String]
+    ) -> JSON {
         var data: JSON = [:]
+        for (note, text) in notes.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+            data[note.rawValue] = .some(text.isEmpty ? .null : .string(text))
+        }
         for (subject, record) in changes {
             data[subject.key] = .some(record.map { .string($0.json.text) } ?? .null)
         }
         for id in added { data[Self.discardPrefix + id] = "" }
         for id in pruned { data[Self.discardPrefix + id] = .some(.null) }
-        return .patch(
-            Self.key, ["metadata": ["resourceVersion": .string("\(version)")], "data": data])
+        return ["metadata": ["resourceVersion": .string("\(version)")], "data": data]
     }
 
     static func configMap(with records: [(BackupSubject, BackupRecord)]) -> JSON {

@@ -12,6 +12,8 @@ package struct BackupClaim: Sendable, Equatable {
 
     /// `false` opts a PVC out.
     package static let annotation: String = "podmesh.io/backup"
+    /// `false` declines the pause of its Pods.
+    package static let pauseAnnotation: String = "podmesh.io/backup-pause"
     /// The short ID of the backup that a PVC was last filled from.
     package static let restoredAnnotation: String = "podmesh.io/restored-from"
     /// Why one of ``BackupObjects/crowdedOut`` is not backed up.
@@ -39,6 +41,21 @@ package struct BackupClaim: Sendable, Equatable {
     }
 
     var isEphemeral: Bool { claim.metadata.controller?.kind == "Pod" }
+
+    /// Whether `podmesh doctor` expects it to have backups.
+    var needsBackups: Bool {
+        volume != nil && !isEphemeral && claim.metadata.annotations[Self.annotation] != "false"
+    }
+
+    package func command(_ verb: String) -> String {
+        "podmesh backup \(verb) --namespace \(claim.namespace) --pvc \(claim.name)"
+    }
+
+    /// Lifts its ``RestoreHold``.
+    package var releaseCommand: String {
+        "kubectl annotate pvc --namespace \(claim.namespace) \(claim.name) "
+            + "\(RestoreHold.annotation)-"
+    }
 
     /// Why it is not backed up; nil if it is.
     package var exclusion: String? {

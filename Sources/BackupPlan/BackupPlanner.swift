@@ -7,7 +7,7 @@ import ReplicatedStorage
 ///
 /// A local PVC belongs to its node, a replicated one to the coordinator of replicated storage, and
 /// everything else to the first live server by name.
-struct BackupPlanner {
+struct BackupPlanner: Sendable {
     /// A new PVC holds little, and its Pod may not be ready for its hooks.
     private static let firstDelay: Span = .minutes(60)
 
@@ -37,6 +37,7 @@ struct BackupPlanner {
 
     /// Whether a run for it makes sense, whoever does it. Half of a restore is never backed up.
     func isWanted(_ subject: BackupSubject) -> Bool {
+        guard subject.isRestore || !ledger.isRehearsal else { return false }
         let claim: BackupClaim? = objects.claim(of: subject)
         switch subject {
         case .repository: return true
@@ -58,7 +59,8 @@ struct BackupPlanner {
     private func isDue(_ subject: BackupSubject, _ record: BackupRecord) -> Bool {
         if record.flags.contains(.requested) { return true }
         if !record.error.isEmpty, let attempt = record.lastAttempt {
-            let isUrgent: Bool = subject.isRestore || subject == .repository
+            // A restore from a damaged repository would download everything again and again.
+            let isUrgent: Bool = subject.isRestore ? ledger.damage == nil : subject == .repository
             guard distance(to: attempt) >= (isUrgent ? .seconds(30) : .minutes(60)) else {
                 return false
             }
@@ -70,8 +72,10 @@ struct BackupPlanner {
         switch subject {
         case .repository: return !ledger.hasOpened(settings.repository) || !record.error.isEmpty
         case .restore: return true
-        case .check: return false
+        case .check:
+            return ledger.verifiedAt.map { $0.seconds / 86_400 } != view.wall.seconds / 86_400
         case .prune:
+            guard ledger.damage == nil else { return false }
             return !isOfThisPeriod(record.lastSuccess ?? record.createdAt)
                 || !record.error.isEmpty || !ledger.discarded.isEmpty
         case .cluster, .claim:
@@ -124,7 +128,10 @@ struct BackupPlanner {
             {
                 record.error = "the run on \(old.runner) was interrupted"
                 (record.runner, record.run) = ("", "")
-                if !old.run.isEmpty { interrupted.append(old.run) }
+                if !old.run.isEmpty {
+                    interrupted.append(old.run)
+                    record.order = BackupLabel.parts(ofRun: old.run).order
+                }
                 // Pods wait for it.
                 if subject.isRestore { record.flags.insert(.requested) }
             } else if !isCoordinator || old.isRunning {
@@ -134,10 +141,12 @@ struct BackupPlanner {
                 continue
             } else if subject.isRestore, let claim = objects.claim(of: subject) {
                 restores.append(restoreChores(claim, old))
-            } else if subject.isBackup || subject == .prune, old.error.isEmpty, isWanted(subject),
+            } else if subject.isBackup || (subject == .prune && ledger.damage == nil),
+                old.error.isEmpty, isWanted(subject),
                 distance(to: old.lastSuccess ?? old.createdAt) > settings.interval * 2
             {
-                record.error = "it is overdue; check that its node is up and runs podmesh 0.16"
+                record.error =
+                    "it is overdue; check that its node is up and runs podmesh 0.16 or later"
             }
             guard record != old else { continue }
             changes.append((subject, record))
@@ -168,7 +177,11 @@ struct BackupPlanner {
             .filter { ledger[.claim($0)] == nil && $1.exclusion == nil && !crowdedOut.contains($0) }
             .map { (.claim($0), $1.claim.title) }.sorted(by: <)
         return (general.filter { ledger[$0.0] == nil } + claims)
-            .map { ($0, BackupRecord($1, at: view.wall)) }
+            .map { subject, title in
+                var record: BackupRecord = BackupRecord(title, at: view.wall)
+                if subject.isBackup { record.order = ledger.version }
+                return (subject, record)
+            }
     }
 
     /// Finds a local PVC a node, and lets the Pods of a restored one start.
@@ -196,6 +209,7 @@ struct BackupPlanner {
         let policy: [BackupAction] =
             record.flags.contains(.retains) && volume.isReclaimed
             ? [.write(volume.patch(["spec": ["persistentVolumeReclaimPolicy": "Retain"]]))] : []
+        guard record.defect.isEmpty else { return policy }
         // A volume that has survived was not restored.
         let source: JSON = record.flags.contains(.keepsData) ? .null : .string(record.snapshot)
         return policy + [

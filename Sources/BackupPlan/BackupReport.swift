@@ -12,60 +12,160 @@ package struct BackupReport: Sendable {
         package var status: String
     }
 
-    package private(set) var rows: [Row] = []
-    package private(set) var problems: [(message: String, fix: String)] = []
+    package struct Problem: Sendable, Equatable {
+        package let message: String
+        package let fix: String
+        package var isError: Bool = false
+    }
 
-    package init(_ objects: BackupObjects) {
-        let ledger: BackupLedger? = objects.ledger
-        let again: String = "remove the cause, and run \"podmesh backup now\""
-        for (subject, record) in ledger?.sorted ?? [] where !record.error.isEmpty {
-            switch subject {
-            case .repository:
-                problems.append(("cannot open the repository: \(record.error)", again))
-            case .check:
-                problems.append(
-                    ("the last check failed: \(record.error)", "run \"podmesh backup check\" again")
-                )
-            case .prune:
-                problems.append(
-                    ("pruning failed: \(record.error)", "remove the cause; it is retried hourly"))
-            case .cluster, .claim:
-                problems.append(("the backup of \(record.title) failed: \(record.error)", again))
-            case .restore: break
+    private static let again: String = "remove the cause, and run \"podmesh backup now\""
+    /// After so much more than the interval, a missing backup is an error.
+    private static let delayMax: Span = .minutes(48 * 60)
+
+    package private(set) var rows: [Row] = []
+    /// Empty only if every PVC has a recent, sound backup, or has opted out.
+    package private(set) var problems: [Problem] = []
+    private let objects: BackupObjects
+    private let now: WallTime
+    private let present: Set<String>?
+
+    /// - Parameter backups: what the repository has, if it was listed after the objects were read.
+    package init(_ objects: BackupObjects, backups: [StoredBackup]? = nil, at now: WallTime) {
+        present = backups.map { Set($0.filter(\.isConfirmed).map(\.shortID)) }
+        (self.objects, self.now) = (objects, now)
+        let optOut: String = "annotate it with \(BackupClaim.annotation)=false"
+        guard objects.settings != nil else {
+            if let first = objects.sortedClaims.first(where: \.needsBackups) {
+                add(
+                    "backups are off, so PVCs such as \(first.claim.title) have none",
+                    "set restic.repository (docs/guides/backup.md), or \(optOut)")
             }
+            return
         }
+        addRepositoryProblems()
+        addRow(BackupLabel.clusterTitle, objects.ledger?[.cluster], of: nil)
         let crowdedOut: Set<String> = objects.crowdedOut
-        rows = [Self.row(BackupLabel.clusterTitle, ledger?[.cluster])]
         for target in objects.sortedClaims {
             let claim: VolumeClaim = target.claim
-            var row: Row = Self.row(claim.title, ledger?[.claim(claim.uid)])
+            let record: BackupRecord? = objects.ledger?[.claim(claim.uid)]
             if claim.restoreHold != nil {
                 let (state, fix): (String, String) = Self.restore(
-                    of: target, ledger?[.restore(claim.uid)], objects)
-                row.status = "restore: \(state)"
-                problems.append(("Pods wait for the restore of \(claim.title): \(state)", fix))
+                    of: target, objects.ledger?[.restore(claim.uid)], objects)
+                rows.append(
+                    Row(
+                        title: claim.title, isCovered: true, lastSuccess: record?.lastSuccess,
+                        status: "restore: \(state)"))
+                add("Pods wait for the restore of \(claim.title): \(state)", fix)
             } else if let reason = crowdedOut.contains(claim.uid)
                 ? BackupClaim.overLimit : target.exclusion
             {
-                row = Row(title: claim.title, isCovered: false, status: "not covered: \(reason)")
+                rows.append(
+                    Row(title: claim.title, isCovered: false, status: "not covered: \(reason)"))
+                guard target.needsBackups, target.exclusion != nil else { continue }
+                add(
+                    "PVC \(claim.title) is not backed up: \(reason)",
+                    "back it up in another way, and \(optOut)")
+            } else {
+                addRow(claim.title, record, of: target)
             }
-            rows.append(row)
         }
         if let first = objects.sortedClaims.first(where: { crowdedOut.contains($0.claim.uid) }) {
-            problems.append(
-                (
-                    "at most \(BackupLedger.claimsMax) PVCs are backed up, and "
-                        + "\(first.claim.title) is not among them",
-                    "annotate others with \(BackupClaim.annotation)=false"
-                ))
+            add(
+                "at most \(BackupLedger.claimsMax) PVCs are backed up, and \(first.claim.title) is "
+                    + "not among them", "annotate others with \(BackupClaim.annotation)=false")
         }
     }
 
-    private static func row(_ title: String, _ record: BackupRecord?) -> Row {
-        var status: String = record?.lastSuccess == nil ? "waiting for its first backup" : "ok"
-        if let record, !record.error.isEmpty { status = "failed: \(record.error)" }
+    private mutating func add(_ message: String, _ fix: String, isError: Bool = false) {
+        problems.append(Problem(message: message, fix: fix, isError: isError))
+    }
+
+    /// Either way, since one of the two clocks may be wrong.
+    private func age(_ time: WallTime?) -> Span { time.map { max(now - $0, $0 - now) } ?? .zero }
+
+    private mutating func addRepositoryProblems() {
+        guard let ledger = objects.ledger else { return }
+        if let damage = ledger.damage {
+            add(
+                "the repository is damaged: \(damage.message)", RepositoryDamage.remedy,
+                isError: true)
+        }
+        guard !ledger.isRehearsal else {
+            return add(
+                "this cluster is a rehearsal, and makes no backups",
+                "when you are done, run \"podmesh reset --delete-volumes\"")
+        }
+        if let error = ledger[.repository]?.error, !error.isEmpty {
+            add("cannot open the repository: \(error)", Self.again)
+        }
+        guard ledger.damage == nil else { return }
+        if let error = ledger[.check]?.error, !error.isEmpty {
+            add("the last check failed: \(error)", "run \"podmesh backup check\" again")
+        } else if age(ledger.verifiedAt) > Self.delayMax {
+            add(
+                "no data has been read back since \(ledger.verifiedAt?.rfc3339 ?? "")",
+                "run \"podmesh backup check --read-data\", and podmesh 0.17 on all servers")
+        }
+        if let error = ledger[.prune]?.error, !error.isEmpty {
+            add("pruning failed: \(error)", "remove the cause; it is retried hourly")
+        }
+    }
+
+    private mutating func addRow(_ title: String, _ record: BackupRecord?, of target: BackupClaim?)
+    {
+        guard objects.ledger?.isRehearsal != true else {
+            return rows.append(Row(title: title, isCovered: false, status: "rehearsal"))
+        }
+        let interval: Span = objects.settings?.interval ?? .zero
+        let delay: Span = age(record?.lastSuccess ?? record?.createdAt) - interval
+        var problem: Problem? = record.flatMap { Self.doubt(about: $0, of: target) }
+        if case .local(_, let node) = target?.place, objects.node(named: node) == nil {
+            problem = Problem(
+                message: "cannot be renewed, because node \(node) is gone",
+                fix: "join it, or delete the PVC and run \"\(target?.command("restore") ?? "")\"")
+        } else if let error = record?.error, !error.isEmpty {
+            problem = Problem(message: "failed: \(error)", fix: Self.again)
+        } else if record?.lastSuccess == nil {
+            problem = Problem(message: "is still to come", fix: "run \"podmesh backup now\"")
+        } else if present?.contains(record?.snapshot ?? "") == false {
+            problem = Problem(message: "is missing from the repository", fix: Self.again)
+        } else if delay > min(interval, Self.delayMax) {
+            problem = Problem(message: "is overdue", fix: "check the nodes and their clocks")
+        }
+        var status: String = objects.ledger?.damage == nil ? "ok" : "the repository is damaged"
+        if let problem {
+            add(
+                "the backup of \(title) \(problem.message)", problem.fix,
+                isError: delay > Self.delayMax)
+            let isFirst: Bool = record?.lastSuccess == nil && record?.error.isEmpty != false
+            status = isFirst ? "waiting for its first backup" : problem.message
+        }
         if let record, record.isRunning { status = "running on \(record.runner)" }
-        return Row(title: title, isCovered: true, lastSuccess: record?.lastSuccess, status: status)
+        rows.append(
+            Row(title: title, isCovered: true, lastSuccess: record?.lastSuccess, status: status))
+    }
+
+    /// What speaks against a backup that has succeeded. The message follows "the backup".
+    package static func doubt(about record: BackupRecord, of target: BackupClaim?) -> Problem? {
+        if !record.defect.isEmpty {
+            return Problem(
+                message: "is not sound: \(record.defect)",
+                fix: "see \"Consistency\" in docs/guides/backup.md")
+        }
+        guard let target else { return nil }
+        let fix: String = "restore an earlier one with --at, or run \"\(target.command("accept"))\""
+        if let former = record.formerSize, let size = record.size {
+            let sizes: [String] = [former, size].map(StoredBackup.text)
+            return Problem(message: "has shrunk from \(sizes[0]) to \(sizes[1])", fix: fix)
+        }
+        if !record.displaced.isEmpty {
+            return Problem(
+                message: "is of an older copy of the volume than \(record.displaced) was", fix: fix)
+        }
+        guard record.size == nil, target.volume?.image == nil else { return nil }
+        return Problem(
+            message: "was read live by podmesh 0.16",
+            fix: "upgrade its node, and run \"podmesh backup now\"")
     }
 
     /// Where a restore stands, and what the user can do about it.
@@ -75,9 +175,7 @@ package struct BackupReport: Sendable {
         let claim: VolumeClaim = target.claim
         guard let record else {
             let release: String =
-                target.volume?.image == nil
-                ? "kubectl annotate pvc --namespace \(claim.namespace) \(claim.name) "
-                    + "\(RestoreHold.annotation)-" : "delete the PVC"
+                target.volume?.image == nil ? target.releaseCommand : "delete the PVC"
             return ("it has no backup to restore", "to start without its data, \(release)")
         }
         let wait: String = "wait; \"podmesh backup list\" shows the progress"
@@ -85,7 +183,7 @@ package struct BackupReport: Sendable {
             return ("\(sizeText(record.progress)) written on \(record.runner)", wait)
         }
         if !record.error.isEmpty {
-            return ("failed: \(record.error)", "remove the cause; it is retried twice a minute")
+            return ("failed: \(record.error)", "remove the cause; it is retried")
         }
         if claim.restoreHold == .unplaced, target.volume == nil {
             return ("it gets a node with its first Pod", "start a Pod that uses it")
@@ -96,6 +194,12 @@ package struct BackupReport: Sendable {
             return (
                 "waiting for node \(record.home)",
                 "join it, or run \"kubectl delete node \(record.home)\" to use another"
+            )
+        }
+        if record.lastSuccess != nil, !record.defect.isEmpty {
+            return (
+                "the data is back, but may be inconsistent, because \(record.defect)",
+                "to start its Pods on it, run \"\(target.command("accept"))\""
             )
         }
         guard record.lastSuccess == nil else { return ("finishing", wait) }

@@ -105,8 +105,12 @@ struct CephClient: Sendable {
         }
     }
 
+    func metadata(of image: String) async throws -> JSON {
+        try await query("image-meta", "list", image)
+    }
+
     func isNew(_ image: String) async throws -> Bool {
-        try await query("image-meta", "list", image)[Self.newMark] != nil
+        try await metadata(of: image)[Self.newMark] != nil
     }
 
     func markUsed(_ image: String) async throws {

@@ -10,6 +10,7 @@ import ReplicatedStorage
 package struct ReplicatedVolume: Sendable {
     /// On the VolumeAttachment of an import that has begun to write, and may be repeated.
     private static let begunAnnotation: String = "podmesh.io/import-begun"
+    private static let stampKey: String = "podmesh.stamp"
 
     private let client: CephClient
     private let name: String
@@ -42,6 +43,15 @@ package struct ReplicatedVolume: Sendable {
         return try await !client.isNew(image)
     }
 
+    /// The last backup or restore that the image took part in.
+    package func stamp() async throws -> String? {
+        try await client.metadata(of: image)[Self.stampKey]?.string
+    }
+
+    package func setStamp(_ stamp: String) async throws {
+        try await client.rbd(["image-meta", "set", image, Self.stampKey, stamp])
+    }
+
     private func lease(_ image: String) async throws -> ImageLease {
         // The daemon may be releasing what an interrupted command has left.
         for _ in 0..<20 {
@@ -52,7 +62,7 @@ package struct ReplicatedVolume: Sendable {
     }
 
     /// Through a clone, because ext4 must replay its journal. Removes what an interrupted run left.
-    package func withSnapshot(_ body: (String) async throws -> Void) async throws {
+    package func withSnapshot<Value>(_ body: (String) async throws -> Value) async throws -> Value {
         let lease: ImageLease = try await lease(PoolContents.clone(of: image))
         let (clone, snapshot): (String, String) = (
             lease.device.image, "\(image)@\(PoolContents.exportSnapshot)"
@@ -63,6 +73,7 @@ package struct ReplicatedVolume: Sendable {
         }
         try await lease.unmap()
         try await removeClone()
+        let result: Value
         do {
             try await client.rbd(["snap", "create", snapshot])
             try await client.rbd(["clone", snapshot, clone])
@@ -71,7 +82,7 @@ package struct ReplicatedVolume: Sendable {
             if !isBlock, try await !client.isNew(clone) {
                 try await execute(["mount", "-t", "ext4", "-o", "ro", device, lease.directory])
             }
-            try await body(isBlock ? device : lease.directory)
+            result = try await body(isBlock ? device : lease.directory)
             // Fails if the clone was taken for an interrupted export's, and swept.
             _ = try await client.size(of: clone)
         } catch {
@@ -81,6 +92,7 @@ package struct ReplicatedVolume: Sendable {
         }
         try await lease.release()
         try await removeClone()
+        return result
     }
 
     /// Formats the volume, and has `body` write it. The VolumeAttachment stays for the caller to

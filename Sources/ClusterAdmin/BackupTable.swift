@@ -1,5 +1,6 @@
 package import BackupPlan
 import Base
+import HostSystem
 import JSON
 
 /// The output of `podmesh backup list`.
@@ -8,22 +9,30 @@ package enum BackupTable {
     package static func text(
         _ backups: [StoredBackup], _ objects: BackupObjects?, of title: String?, as form: OutputForm
     ) -> String {
+        // Attempts that were repeated stay in the repository until it is pruned.
+        let ended: Set<String> = Set(backups.filter(\.isConfirmed).map(\.label.run))
         let shown: [StoredBackup] = backups.filter { title ?? $0.label.title == $0.label.title }
+            .filter { $0.isConfirmed || !ended.contains($0.label.run) }
             .sorted { ($0.label.title, $0.time) < ($1.label.title, $1.time) }
-        let rows: [BackupReport.Row] = (objects.map { BackupReport($0).rows } ?? [])
+        let rows: [BackupReport.Row] =
+            (objects.map { BackupReport($0, backups: backups, at: .now).rows } ?? [])
             .filter { title ?? $0.title == $0.title }
         let stored: [[String]] = shown.map {
-            [$0.label.title, $0.time.rfc3339, $0.label.consistency, $0.shortID, $0.label.series]
+            [
+                $0.label.title, $0.time.rfc3339, $0.consistency.rawValue, $0.shortID,
+                $0.label.series,
+                $0.size.map { form == .json ? "\($0)" : StoredBackup.text(ofSize: $0) } ?? "-",
+            ]
         }
         let states: [[String]] = rows.map { [$0.title, $0.lastSuccess?.rfc3339 ?? "-", $0.status] }
         guard form == .json else {
             return
-                ([table(["NAME", "TIME", "CONSISTENCY", "ID", "SERIES"], stored)]
+                ([table(["NAME", "TIME", "CONSISTENCY", "ID", "SERIES", "SIZE"], stored)]
                 + (objects == nil ? [] : [table(["NAME", "LAST SUCCESS", "STATUS"], states)]))
                 .joined(separator: "\n\n")
         }
         return ClusterAdministration.indented([
-            "backups": list(["name", "time", "consistency", "id", "series"], stored),
+            "backups": list(["name", "time", "consistency", "id", "series", "size"], stored),
             "status": list(["name", "lastSuccess", "status"], states),
         ])
     }

@@ -37,6 +37,8 @@ package struct ClusterSettings: KubernetesObject {
         case resticKeepWeekly = "restic.keepWeekly"
         case resticKeepMonthly = "restic.keepMonthly"
         case resticMemory = "restic.memoryMegabytes"
+        case resticPause = "restic.pauseSeconds"
+        case resticVerifyDays = "restic.verifyDays"
         /// The fields that are true unless they are set, separated by commas.
         case enabledByDefault
     }

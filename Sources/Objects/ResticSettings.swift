@@ -4,6 +4,7 @@ package import Base
 package struct ResticSettings: Sendable, Equatable {
     package enum Number: String, Sendable, CaseIterable {
         case intervalHours, keepLast, keepDaily, keepWeekly, keepMonthly, memoryMegabytes
+        case pauseSeconds, verifyDays
 
         package var range: ClosedRange<Int> {
             switch self {
@@ -11,6 +12,9 @@ package struct ResticSettings: Sendable, Equatable {
             case .keepLast: 1...1_000
             case .keepDaily, .keepWeekly, .keepMonthly: 0...1_000
             case .memoryMegabytes: 128...1_000_000
+            case .pauseSeconds: 0...300
+            // restic divides a repository into at most so many parts.
+            case .verifyDays: 1...256
             }
         }
 
@@ -22,6 +26,8 @@ package struct ResticSettings: Sendable, Equatable {
             case .keepWeekly: 4
             case .keepMonthly: 6
             case .memoryMegabytes: 512
+            case .pauseSeconds: 5
+            case .verifyDays: 28
             }
         }
     }
@@ -59,6 +65,8 @@ package struct ResticSettings: Sendable, Equatable {
 
     package subscript(number: Number) -> Int { numbers[number] ?? number.standard }
 
+    package func isSet(_ number: Number) -> Bool { numbers[number] != nil }
+
     package var interval: Span { .minutes(60 * Int64(self[.intervalHours])) }
 }
 
@@ -71,6 +79,8 @@ extension ResticSettings.Number {
         case .keepWeekly: .resticKeepWeekly
         case .keepMonthly: .resticKeepMonthly
         case .memoryMegabytes: .resticMemory
+        case .pauseSeconds: .resticPause
+        case .verifyDays: .resticVerifyDays
         }
     }
 }

@@ -12,7 +12,9 @@ struct BackupCommand: AsyncParsableCommand {
         commandName: "backup",
         abstract: "Back up the cluster and its PVCs to a restic repository, and restore them.",
         discussion: "Set restic.repository to turn backups on; see docs/guides/backup.md.",
-        subcommands: [Now.self, List.self, Check.self, Restore.self, Forget.self])
+        subcommands: [
+            Now.self, List.self, Check.self, Repair.self, Restore.self, Accept.self, Forget.self,
+        ])
 
     /// The node whose daemon is asked.
     struct Machine: ParsableArguments {
@@ -28,8 +30,13 @@ struct BackupCommand: AsyncParsableCommand {
         @Option(help: "The name of a PVC.")
         var pvc: String?
 
-        @Option(name: .shortAndLong, help: "The namespace of the PVC.")
-        var namespace: String = "default"
+        @Option(
+            name: [.customShort("n"), .customLong("namespace")],
+            help: ArgumentHelp(
+                "The namespace of the PVC. (default: default)", valueName: "namespace"))
+        var givenNamespace: String?
+
+        var namespace: String { givenNamespace ?? "default" }
 
         var key: ObjectKey? {
             pvc.map { ObjectKey(.persistentVolumeClaims, namespace: namespace, name: $0) }
@@ -88,8 +95,8 @@ struct BackupCommand: AsyncParsableCommand {
         func run() async throws {
             let title: String? = claim.pvc.map { "\(claim.namespace)/\($0)" }
             if let restic = try source.restic() {
-                return print(
-                    BackupTable.text(try await restic.listPatiently(), nil, of: title, as: output))
+                let backups: [StoredBackup] = try await restic.listPatiently { remark("\($0)\n") }
+                return print(BackupTable.text(backups, nil, of: title, as: output))
             }
             let administration: BackupAdministration = try machine.administration()
             let objects: BackupObjects = try await administration.objects()
@@ -110,10 +117,40 @@ struct BackupCommand: AsyncParsableCommand {
         func run() async throws { try await machine.administration().check(readsData: readData) }
     }
 
+    struct Repair: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Take damaged data out of the repository, and back it up again.",
+            discussion: "It reads all data twice, and asks before it gives anything up.")
+
+        @OptionGroup var machine: Machine
+
+        @Flag(help: "Do not ask for confirmation.")
+        var yes: Bool = false
+
+        func run() async throws {
+            try await machine.administration().repair { if !yes { try confirm() } }
+        }
+    }
+
+    struct Accept: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Accept restored data that may be inconsistent, or a backup that has shrunk.")
+
+        @OptionGroup var machine: Machine
+        @OptionGroup var claim: Claim
+
+        func run() async throws {
+            guard let key = claim.key else { throw ValidationError("give --pvc") }
+            try await machine.administration().accept(key)
+        }
+    }
+
     struct Restore: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Restore a PVC, or the whole cluster on a new machine.",
-            discussion: "It says what it will overwrite, and asks. If it is interrupted, repeat it."
+            abstract: "Restore a PVC, a deleted namespace, or the whole cluster on a new machine.",
+            discussion:
+                "--namespace without --pvc restores the namespace. The command says what it will "
+                + "overwrite, and asks. If it is interrupted, repeat it."
         )
 
         @OptionGroup var machine: Machine
@@ -121,6 +158,9 @@ struct BackupCommand: AsyncParsableCommand {
 
         @Option(name: .customLong("as"), help: "With --pvc: restore into a PVC of this name.")
         var copyName: String?
+
+        @Flag(help: "With --pvc: restore the sound files of a damaged backup, and list the others.")
+        var partial: Bool = false
 
         @Option(
             help: ArgumentHelp(
@@ -131,9 +171,12 @@ struct BackupCommand: AsyncParsableCommand {
         @Flag(help: "Make this machine the first node of the cluster in --repository.")
         var cluster: Bool = false
 
+        @Flag(help: "With --cluster: never write to the repository.")
+        var rehearse: Bool = false
+
         @OptionGroup var source: Repository
 
-        @Option(help: "With --cluster: which one, if \"podmesh backup list\" shows several.")
+        @Option(help: "Whose backups to use, if \"podmesh backup list\" shows several series.")
         var series: String?
 
         @Option(help: "With --cluster: the node's name. (default: the host name)")
@@ -151,15 +194,20 @@ struct BackupCommand: AsyncParsableCommand {
         }
 
         func validate() throws {
-            let ofCluster: [String?] = [source.repository, series, name, address]
+            let ofCluster: [String?] = [source.repository, name, address]
             guard
                 cluster
-                    ? claim.pvc == nil && copyName == nil && source.repository != nil
-                    : claim.pvc != nil && ofCluster.allSatisfy({ $0 == nil })
+                    ? claim.pvc == nil && source.repository != nil
+                    : claim.pvc ?? claim.givenNamespace != nil
+                        && ofCluster.allSatisfy({ $0 == nil })
             else {
                 throw ValidationError(
-                    "give either --pvc, or --cluster with --repository and --credentials")
+                    "give --pvc, --namespace, or --cluster with --repository and --credentials")
             }
+            guard claim.pvc != nil || (copyName == nil && !partial) else {
+                throw ValidationError("--as and --partial need --pvc")
+            }
+            guard cluster || !rehearse else { throw ValidationError("--rehearse needs --cluster") }
             guard at == nil || limit != nil else {
                 throw ValidationError("--at must be like 2026-03-01T12:00:00Z or 2026-03-01")
             }
@@ -170,9 +218,15 @@ struct BackupCommand: AsyncParsableCommand {
 
         func run() async throws {
             func ask() throws { if !yes { try confirm() } }
+            let choice: BackupChoice = BackupChoice(series: series, until: limit)
             if let key = claim.key {
                 return try await machine.administration()
-                    .restore(key, as: copyName, until: limit, confirm: ask)
+                    .restore(key, as: copyName, choice, isPartial: partial, confirm: ask)
+            }
+            guard cluster else {
+                var restore: NamespaceRestore = NamespaceRestore(
+                    claim.namespace, try machine.administration())
+                return try await restore.run(choice, confirm: ask)
             }
             try requireRoot()
             guard let restic = try source.restic() else { return }
@@ -181,7 +235,7 @@ struct BackupCommand: AsyncParsableCommand {
                 defaults: NodeDefaults(name: name, address: address), token: nil, say: say
             )
             .restore(
-                ClusterRestore(from: restic, series: series, until: limit, say: say), confirm: ask)
+                ClusterRestore(from: restic, choice, isRehearsal: rehearse, say: say), confirm: ask)
             remark(
                 "Pods wait until their PVCs are restored; \"podmesh doctor\" says what each needs. "
                     + "To add the other machines, run this on them:\n\n")

@@ -30,18 +30,18 @@ import Testing
         for _ in 0..<12 { world.settle(afterHours: 4) }
         let counts = Dictionary(grouping: world.backups, by: \.label.title).mapValues(\.count)
         #expect(counts == ["cluster": 3, "default/db": 3, "default/files": 3])
-        #expect(backups(of: "db").allSatisfy { $0.label.consistency == "snapshot" })
-        #expect(backups(of: "files").allSatisfy { $0.label.consistency == "live" })
+        #expect(backups(of: "db").allSatisfy { $0.consistency == .snapshot })
+        #expect(backups(of: "files").allSatisfy { $0.consistency == .snapshot })
         #expect(world.events.isEmpty && world.creationCount == 1)
-        let report = BackupReport(world.objects)
+        let report = world.report
         #expect(report.rows.map(\.status) == ["ok", "not covered: it has opted out", "ok", "ok"])
         #expect(report.problems.isEmpty)
     }
 
     @Test(arguments: [
-        ("", "Fail", ["live", "hooks"], ""), ("freeze", "Fail", ["live"], "BackupFailed"),
-        ("freeze", "Continue", ["live", "live"], "BackupHookFailed"),
-        ("thaw", "Fail", ["live", "hooks"], "BackupFailed"),
+        ("", "Fail", ["snapshot", "hooks"], ""), ("freeze", "Fail", ["snapshot"], "BackupFailed"),
+        ("freeze", "Continue", ["snapshot", "snapshot"], "BackupHookFailed"),
+        ("thaw", "Fail", ["snapshot", "hooks"], "BackupFailed"),
     ])
     mutating func `a backup says whether its hooks ran, and the post hook always runs`(
         failing: String, onError: String, consistencies: [String], event: String
@@ -49,7 +49,7 @@ import Testing
         world.addHooks(to: "files", onError: .string(onError))
         world.failingHooks = [failing]
         backUp("files")
-        #expect(backups(of: "files").map(\.label.consistency) == consistencies)
+        #expect(backups(of: "files").map(\.consistency.rawValue) == consistencies)
         #expect(world.events.map { $0.prefix(beforeByte: ":") }.joined() == event)
         #expect(world.frozen.isEmpty)
     }
@@ -59,7 +59,7 @@ import Testing
         (world.isRepositoryUp, world.failingHooks) = (false, ["freeze", "thaw"])
         backUp("files")
         #expect(world.events == ["BackupFailed: unreachable"])
-        #expect(BackupReport(world.objects).problems.count == 1)
+        #expect(world.report.problems.count == 1)
         (world.isRepositoryUp, world.failingHooks) = (true, [])
         world.settle(afterHours: 1)
         #expect(backups(of: "files").count == 2 && world.record("files")?.error == "")
@@ -101,7 +101,7 @@ import Testing
         backUp("files")
         #expect(world.events == ["BackupFailed: cannot read a file"])
         #expect(
-            world.repository.map(\.contents).filter { $0 != "" }.sorted() == ["db 1", "files 1"])
+            world.repository.contents.filter { $0 != "" }.sorted() == ["db 1", "files 1"])
         #expect(world.objects.ledger?.discarded == [])
     }
 
@@ -113,7 +113,7 @@ import Testing
         #expect(backups(of: "files").count == 2)
         #expect(try world.restoreRequest("files").backup == backups(of: "files")[0])
         world.settle()
-        #expect(!world.repository.contains { $0.contents == "half" })
+        #expect(!world.repository.contents.contains("half"))
     }
 
     @Test(arguments: [Int64(-400), 400])
@@ -161,7 +161,7 @@ import Testing
     }
 
     @Test mutating func `a backup that the repository has lost is reported, and taken again`() {
-        world.repository.removeAll { $0.backup.label.title == "default/db" }
+        world.repository.snapshots.removeAll { $0.host == "default/db" }
         world.request(.prune)
         world.settle()
         #expect(backups(of: "db").count == 1 && backups(of: "files").count == 1)
@@ -173,7 +173,7 @@ import Testing
         world.isRepositoryUp = true
         world.settle(afterHours: 1)
         #expect(world.creationCount == 1)
-        world.repository = []
+        world.repository = ModelRepository()
         world.apply(.patch(ClusterSettings.key, ["data": ["restic.repository": "/other"]]))
         world.settle()
         #expect(world.creationCount == 2 && world.backups.count == 3)
@@ -206,7 +206,7 @@ import Testing
         world.addClaims(1_001)
         world.run(seconds: 3)
         #expect(world.objects.ledger?.records.count == 1_004 && world.record("files") != nil)
-        #expect(BackupReport(world.objects).problems.map(\.message).joined().contains("at most"))
+        #expect(world.report.problems.map(\.message).joined().contains("at most"))
         #expect(world.events.count == 3 && world.events.allSatisfy { $0.contains("not backed up") })
 
         world.now = world.now + .seconds(1)
@@ -222,7 +222,7 @@ import Testing
             annotations: [RestoreHold.annotation: .string(world.backups[1].shortID)])
         world.settle(afterHours: 24)
         #expect(world.data[world.claim("thief").uid] == "thief 1")
-        #expect(BackupReport(world.objects).problems.map(\.message).joined().contains("no backup"))
+        #expect(world.report.problems.map(\.message).joined().contains("no backup"))
     }
 
     @Test(arguments: UInt64(1)...25)
@@ -245,7 +245,7 @@ import Testing
                 world.settle()
                 world.settle(afterHours: 1)
             }
-            #expect(world.frozen.isEmpty && BackupReport(world.objects).problems.isEmpty)
+            #expect(world.frozen.isEmpty && world.report.problems.isEmpty)
         }
         for day in 1...3 {
             for name in names { world.data[world.claim(name).uid] = "\(name) \(day)" }

@@ -33,7 +33,17 @@ struct BackupWorld {
 
     /// The contents of each PVC, by its UID.
     var data: [String: String] = [:]
-    var repository: [(backup: StoredBackup, contents: String)] = []
+    var stamps: [String: String] = [:]
+    /// What restores have moved aside.
+    private(set) var keptAside: [String] = []
+    var spareBytes: Int64 = 1 << 40
+    /// By a PVC's name: so many attempts of each backup find it changed.
+    var tears: [String: Int] = [:]
+    /// What each volume held when this cluster began a backup of it, by the backup's short ID.
+    private(set) var held: [String: String] = [:]
+    /// The parts that the ledger has noted as read.
+    private(set) var checkedParts: [Int] = []
+    var repository = ModelRepository()
     /// Pods between their hooks.
     var frozen: Set<String> = []
     private(set) var events: [String] = []
@@ -59,7 +69,8 @@ struct BackupWorld {
     var names: [String] { members.keys.sorted() }
     /// It begins at noon.
     var wall: WallTime { WallTime(seconds: 20_000 * 86_400 + 43_200) + (now - .zero) }
-    var backups: [StoredBackup] { repository.map(\.backup) }
+    var backups: [StoredBackup] { repository.listing.backups }
+    var report: BackupReport { BackupReport(objects, at: wall) }
     var isIdle: Bool { members.values.allSatisfy { $0.core?.hasWork == false } }
 
     subscript(key: ObjectKey) -> JSON? { store[key] }
@@ -192,7 +203,9 @@ struct BackupWorld {
         apply(ledger.write(changes))
     }
 
-    func restoreRequest(_ name: String, as copy: String? = nil, until limit: WallTime? = nil)
+    func restoreRequest(
+        _ name: String, as copy: String? = nil, series: String? = nil, until limit: WallTime? = nil
+    )
         throws(StorageError) -> RestoreRequest
     {
         let classes: [JSON] = [
@@ -200,14 +213,59 @@ struct BackupWorld {
             ["metadata": ["name": "replicated"], "provisioner": "rbd.podmesh.io"],
         ]
         return try RestoreRequest(
-            Self.key(name), as: copy, until: limit, from: backups, objects,
+            Self.key(name), as: copy, BackupChoice(series: series, until: limit), from: backups,
+            objects,
             classes: classes.map(StorageClass.init), on: "c")
     }
 
-    mutating func restore(_ name: String, as copy: String? = nil) throws {
-        let request = try restoreRequest(name, as: copy)
+    mutating func restore(_ name: String, as copy: String? = nil, isPartial: Bool = false) throws {
+        var request = try restoreRequest(name, as: copy)
+        request.isPartial = isPartial
         apply(request.hold)
         apply(try request.record(for: claim(copy ?? name), in: #require(objects.ledger), at: wall))
+    }
+
+    /// As `restore --cluster` does. The volumes stay, and the present objects stand for the
+    /// snapshot's.
+    @discardableResult
+    mutating func restoreCluster(series: String? = nil, isRehearsal: Bool = false) throws
+        -> ClusterRestorePlan
+    {
+        let origin = try ClusterRestorePlan.choose(among: backups, BackupChoice(series: series))
+        let plan = ClusterRestorePlan(
+            objects, attachments: [], origin: origin, backups: backups, until: nil,
+            repository: "/backups", uid: random.uuid(), isRehearsal: isRehearsal, at: wall)
+        for name in names { kill(name, for: .zero) }
+        for (key, json) in plan.changes { put(json, at: key) }
+        return plan
+    }
+
+    /// Machines that boot from copies of this cluster's disks.
+    mutating func cloned() -> BackupWorld {
+        var copy = self
+        copy.random = Random(seed: random.next())
+        for name in names { copy.kill(name, for: .zero) }
+        return copy
+    }
+
+    /// Lets another cluster use this one's repository.
+    mutating func share(with other: inout BackupWorld, _ body: (inout BackupWorld) throws -> Void)
+        rethrows
+    {
+        (other.repository, other.now) = (repository, max(now, other.now))
+        try body(&other)
+        repository = other.repository
+    }
+
+    mutating func change(_ subject: BackupSubject, _ body: (inout BackupRecord) -> Void) {
+        guard let ledger = objects.ledger, var record = ledger[subject] else { return }
+        body(&record)
+        apply(ledger.write([(subject, record)]))
+    }
+
+    mutating func checkAllData() {
+        change(.check) { $0.flags = [.requested, .readsData] }
+        settle()
     }
 
     // MARK: Time
@@ -274,6 +332,8 @@ struct BackupWorld {
         view.wall = wall + (members[name]?.clockError ?? .zero)
         view.alive = Set(names.filter { members[$0]?.core != nil }).subtracting(silent).union([name]
         )
+        var dice = random
+        view.spareSeries = String(dice.uuid().prefix(8))
         view.storageNode = view.alive.max()
         (view.isCurrent, view.objects) = (true, objects)
         return view
@@ -287,8 +347,8 @@ struct BackupWorld {
             case .perform(let ticket, let action):
                 var due = now + .seconds(action.usesRepository ? Int64(1 + random.below(3)) : 0)
                 if isRepositoryStuck, action.usesRepository { due = .distantFuture }
-                // A restore's first write leaves the volume in pieces.
-                if case .restore(let target, _) = action, target.volume?.image != nil {
+                // Such a restore's first write leaves the volume in pieces.
+                if case .restore(let target, let options) = action, options.method == .inPlace {
                     data[target.claim.uid] = "half"
                 }
                 members[name]?.pending.append((due, ticket, action))
@@ -310,7 +370,11 @@ struct BackupWorld {
         case .cleanUp: return .success(.hooks(members[name]?.owed ?? []))
         case .write(let write):
             let held = objects.claims.filter { $1.claim.restoreHold != nil }.keys
+            let part = store[BackupLedger.key]?["data"]?["verifiedPart"]
             if let error = apply(write) { return .failure(error) }
+            if let next = store[BackupLedger.key]?["data"]?["verifiedPart"], next != part {
+                checkedParts.append(next.string.flatMap { Int($0) } ?? 0)
+            }
             for uid in held where objects.claims[uid]?.claim.restoreHold == nil {
                 #expect(data[uid] != nil && data[uid] != "half", "Pods start on a part of the data")
             }
@@ -320,36 +384,71 @@ struct BackupWorld {
         case .runHook(let hook):
             if hook.phase == .pre { frozen.insert(hook.pod) } else { frozen.remove(hook.pod) }
             if failingHooks.contains(hook.command[0]) { return .failure(StorageError("exit 1")) }
-        case .open(let mayCreate): if mayCreate { creationCount += 1 }
-        case .save(let target, let label): return .success(save(target?.claim, label, on: name))
-        case .list: return .success(.backups(backups))
+        case .open(let mayCreate):
+            if mayCreate { creationCount += 1 }
+            return .success(.locks(repository.locks))
+        case .unlock: repository.locks = []
+        case .save(let target, let label, let options):
+            return save(target?.claim, label, options, on: name)
+        case .confirm(let target, let receipt):
+            #expect(
+                !receipt.tags.contains("consistency=hooks")
+                    || frozen.contains(target?.claim.name ?? ""))
+            _ = repository.add("", host: "receipt", receipt.tags, at: wall, &random)
+        case .list: return .success(.listing(repository.listing))
         case .prune(let ids):
             let others = members.filter { $0.key != name }.flatMap(\.value.pending)
             #expect(!silent.isEmpty || !others.contains { $0.action.usesRepository })
-            repository.removeAll { ids.contains($0.backup.id) }
-        case .check: break
+            guard repository.locks.isEmpty else { return .failure(StorageError("locked")) }
+            repository.snapshots.removeAll { ids.contains($0.id) }
+        case .check(let scope): return .success(repository.check(scope))
+        case .readBack(let id): if repository.isDamaged(id) { return .success(.damage("bad pack")) }
         case .inspect(let target):
-            return .success(.hasData(data[target.claim.uid].map { $0 != "half" } ?? false))
-        case .restore(let target, let id):
-            #expect(objects.claims[target.claim.uid]?.claim.restoreHold != nil)
-            guard let source = repository.first(where: { $0.backup.shortID == id }) else {
-                return .failure(StorageError("no such snapshot"))
-            }
-            data[target.claim.uid] = source.contents
+            let uid = target.claim.uid
+            var state = VolumeState(
+                hasData: data[uid].map { $0 != "half" } ?? false, stamp: stamps[uid],
+                spareBytes: spareBytes)
+            state.usedBytes = Int64(data[uid]?.count ?? 0)
+            return .success(.volume(state))
+        case .restore(let target, let options): return restore(target.claim.uid, options)
         }
         return .success(.done)
     }
 
-    private mutating func save(_ claim: VolumeClaim?, _ label: BackupLabel, on name: String)
-        -> BackupResponse
-    {
-        let contents = claim.flatMap { data[$0.uid] } ?? ""
-        #expect(claim == nil || !["", "half"].contains(contents))
-        #expect(label.consistency != "hooks" || frozen.contains(claim?.name ?? ""))
-        let backup = StoredBackup(
-            id: String(random.next() | 1 << 63, radix: 16), time: view(of: name).wall, label: label)
+    private mutating func restore(_ uid: String, _ options: RestoreOptions) -> BackupResult {
+        #expect(objects.claims[uid]?.claim.restoreHold != nil)
+        guard let contents = repository[options.id] else {
+            return .failure(StorageError("no such snapshot"))
+        }
+        let isDamaged = repository.isDamaged(options.id)
+        if isDamaged, !options.isPartial { return .success(.damage("bad pack")) }
+        if options.method == .keepingOld, let old = data[uid] { keptAside.append(old) }
+        (data[uid], stamps[uid]) = (isDamaged ? "most of \(contents)" : contents, options.stamp)
+        return .success(.done)
+    }
+
+    private mutating func save(
+        _ claim: VolumeClaim?, _ label: BackupLabel, _ options: SaveOptions, on name: String
+    ) -> BackupResult {
+        guard let contents = claim.map({ data[$0.uid] }) ?? "" else {
+            return .failure(StorageError("the volume is missing"))
+        }
+        #expect(contents != "half")
+        let stamp = stamps.updateValue(label.run, forKey: label.uid)
         let isFlawed = unreadable.contains(claim?.name ?? "")
-        repository.append((backup, isFlawed ? "half" : contents))
-        return .saved(backup.shortID, flaw: isFlawed ? "cannot read a file" : nil)
+        let isTorn = tears[claim?.name ?? ""].map {
+            options.attempt <= $0 || options.pauseMax == .zero
+        }
+        let id = repository.add(
+            isFlawed ? "half" : isTorn == true ? "torn" : contents, host: label.title, label.tags,
+            at: view(of: name).wall, &random)
+        held[id] = contents
+        var saved = SavedBackup(id: id, size: Int64(contents.count))
+        if claim != nil { (saved.stampBefore, saved.stampAfter) = (stamp, label.run) }
+        if isFlawed { saved.flaw = "cannot read a file" }
+        if isTorn == true {
+            saved.tear = options.pauseMax == .zero ? .noPause("declined") : .changed
+        }
+        return .success(.saved(saved))
     }
 }

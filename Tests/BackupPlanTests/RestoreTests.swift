@@ -79,13 +79,9 @@ import Testing
     }
 
     private mutating func loseEverything() throws -> ClusterRestorePlan {
-        let origin = try ClusterRestorePlan.choose(among: world.backups, series: nil, until: nil)
-        let plan = ClusterRestorePlan(
-            world.objects, attachments: [], origin: origin, backups: world.backups, until: nil,
-            repository: "/backups", uid: world.random.uuid(), at: world.wall)
+        let plan = try world.restoreCluster()
         for name in world.names { world.kill(name, for: name == "a" ? .zero : .minutes(1 << 20)) }
         world.data = [:]
-        for (key, json) in plan.changes { world.put(json, at: key) }
         return plan
     }
 
@@ -122,7 +118,7 @@ import Testing
         #expect(earlier.allSatisfy(world.backups.contains))
         #expect(
             rejection {
-                _ = try ClusterRestorePlan.choose(among: world.backups, series: nil, until: nil)
+                _ = try ClusterRestorePlan.choose(among: world.backups, BackupChoice())
             }.contains("--series"))
     }
 
@@ -140,7 +136,7 @@ import Testing
     {
         _ = try loseEverything()
         world.run(seconds: 60)
-        world.repository.removeFirst()
+        world.repository.snapshots.removeFirst()
         #expect(try loseEverything().claims.count { $0.backup != nil } == 3)
     }
 }

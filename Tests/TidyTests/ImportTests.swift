@@ -20,6 +20,7 @@ import Testing
     ]
 
     private static let libraries = [
+        "CoreFoundation",
         "Foundation", "FoundationEssentials", "Glibc", "Dispatch", "Synchronization", "NIOCore",
         "NIOPosix", "NIOHTTP1", "NIOHTTP2", "NIOWebSocket", "NIOTLS", "NIOSSL",
         "NIOConcurrencyHelpers", "X509", "SwiftASN1", "Crypto", "Logging", "SwiftProtobuf",

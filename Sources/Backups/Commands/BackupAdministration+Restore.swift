@@ -1,5 +1,5 @@
-import BackupPlan
-package import Base
+package import BackupPlan
+import Base
 import Ceph
 import HostSystem
 import JSON
@@ -7,16 +7,23 @@ import NodeConfiguration
 package import Objects
 import ReplicatedStorage
 
-/// `podmesh backup restore --pvc`.
+/// `podmesh backup restore --pvc` and `accept`.
 extension BackupAdministration {
     /// - Parameter confirm: throws to leave everything as it is.
     package func restore(
-        _ source: ObjectKey, as name: String?, until limit: WallTime?, confirm: () throws -> Void
+        _ source: ObjectKey, as name: String?, _ choice: BackupChoice, isPartial: Bool,
+        confirm: () throws -> Void
     ) async throws {
         let objects: BackupObjects = try await objects()
-        let request: RestoreRequest = try await RestoreRequest(
-            source, as: name, until: limit, from: backups(objects), objects, classes: api.list(),
+        var request: RestoreRequest = try await RestoreRequest(
+            source, as: name, choice, from: backups(objects), objects, classes: api.list(),
             on: configuration.name.text)
+        request.isPartial = isPartial
+        do {
+            request.original = try await restic(objects).claim(of: request.backup)
+        } catch {
+            say("warning: cannot read the PVC's labels and annotations: \(error)")
+        }
         if request.isRecorded(in: objects.ledger) {
             say("The restore of \(request.backup.shortID) is under way.")
         } else {
@@ -31,16 +38,43 @@ extension BackupAdministration {
                 throw error
             }
         }
-        let claim: VolumeClaim = VolumeClaim(try await api.get(request.target) ?? [:])
-        try await change { try request.record(for: claim, in: $0, at: .now) }
+        let claim: VolumeClaim = try await record(request)
+        say(
+            "The restore goes on if you interrupt this command. To cancel it: "
+                + BackupClaim(claim, nil).releaseCommand)
         try await follow(claim, request.backup)
     }
 
-    private func follow(_ claim: VolumeClaim, _ backup: StoredBackup) async throws {
-        let cancel: String =
-            "kubectl annotate pvc --namespace \(claim.namespace) \(claim.name) "
-            + "\(RestoreHold.annotation)-"
-        say("The restore goes on if you interrupt this command. To cancel it: \(cancel)")
+    /// Call it once the PVC is held.
+    func record(_ request: RestoreRequest) async throws -> VolumeClaim {
+        let claim: VolumeClaim = VolumeClaim(try await api.get(request.target) ?? [:])
+        try await change { try request.record(for: claim, in: $0, at: .now) }
+        return claim
+    }
+
+    /// Lets Pods start on data that may be inconsistent, or else clears the warning of a backup
+    /// that has lost data.
+    package func accept(_ key: ObjectKey) async throws {
+        let uid: String = VolumeClaim(try await api.get(key) ?? [:]).uid
+        var result: String = ""
+        try await change { ledger in
+            if var record = ledger[.restore(uid)], record.lastSuccess != nil {
+                (record.defect, result) = ("", "Its Pods may start.")
+                return ledger.write([(.restore(uid), record)])
+            }
+            guard var record = ledger[.claim(uid)], record.showsLoss else {
+                throw StorageError(
+                    "PVC \(key.namespace)/\(key.name) has no restore that waits, and no backup "
+                        + "that has shrunk; see \"podmesh backup list\"")
+            }
+            record.acceptLoss()
+            result = "Its earlier backups will expire like any others."
+            return ledger.write([(.claim(uid), record)])
+        }
+        say(result)
+    }
+
+    func follow(_ claim: VolumeClaim, _ backup: StoredBackup) async throws {
         var shown: String = ""
         while true {
             try await Task.sleep(for: .milliseconds(500))
@@ -57,9 +91,14 @@ extension BackupAdministration {
             if let record, !record.isRunning, !record.flags.contains(.requested),
                 !record.error.isEmpty
             {
-                throw StorageError("\(record.error)\nThe daemon keeps trying.")
+                throw StorageError(
+                    "\(record.error)\nThe daemon keeps trying, and Pods wait. To give up: "
+                        + target.releaseCommand)
             }
-            let state: String = BackupReport.restore(of: target, record, objects).state
+            let (state, fix): (String, String) = BackupReport.restore(of: target, record, objects)
+            if let record, record.lastSuccess != nil, !record.defect.isEmpty {
+                return say("\(claim.title): \(state); \(fix).")
+            }
             if exchange(&shown, with: state) != state { say("\(claim.title): \(state)") }
         }
     }

@@ -1,5 +1,5 @@
 package import BackupPlan
-import Base
+package import Base
 import Ceph
 package import HostSystem
 import JSON
@@ -18,40 +18,79 @@ package struct BackupAdministration: Sendable {
         (api, self.configuration, self.say) = (StorageAPI(configuration), configuration, say)
     }
 
-    /// Only the settings while backups are off.
     package func objects() async throws -> BackupObjects {
         var objects: BackupObjects = BackupObjects()
         objects.settings = ResticSettings(
             ClusterSettings(try await api.get(ClusterSettings.key) ?? [:]))
-        guard objects.settings != nil else { return objects }
         (objects.ledger, objects.nodes) = (try await api.ledger(), try await api.list())
         objects.setClaims(try await api.list(), volumes: try await api.list())
         return objects
     }
 
     /// Fails unless backups are set up.
-    package func backups(_ objects: BackupObjects) async throws -> [StoredBackup] {
+    func restic(_ objects: BackupObjects) async throws -> ResticProcess {
         var restic: ResticProcess = try await ResticProcess(objects.settings, api)
         restic.cacheDirectory = BackupWorkspace.cache(of: configuration)
-        return try await restic.listPatiently().without(objects.ledger?.discarded ?? [])
+        return restic
+    }
+
+    package func backups(_ objects: BackupObjects) async throws -> [StoredBackup] {
+        try await restic(objects).listPatiently(say: say).without(objects.ledger?.discarded ?? [])
     }
 
     /// For `podmesh doctor`: each PVC's last success, and the problems.
     package func examine() async -> (notes: [String], problems: [HostProblem]) {
-        guard let objects = try? await objects(), let settings = objects.settings else {
-            return ([], [])
+        guard let objects = try? await objects() else {
+            let fix: String = "see \"podmesh members\""
+            return ([], [HostProblem("cannot read the state of backups", fix: fix, isError: false)])
         }
-        let report: BackupReport = BackupReport(objects)
-        var problems: [(message: String, fix: String)] = report.problems
-        if let problem = settings.problem { problems.append((problem, "correct it")) }
-        if let name = ResticProcess.missingPackage(for: ResticRepository(settings.repository)) {
-            problems.append(("\(name) is not installed", "apt install \(name)"))
+        var problems: [HostProblem] = objects.settings.map(nodeProblems) ?? []
+        var backups: [StoredBackup]?
+        do {
+            if objects.ledger?.hasOpened(objects.settings?.repository ?? "") == true {
+                backups = try await restic(objects).listPatiently(for: .seconds(30))
+            }
+        } catch {
+            let fix: String = "remove the cause, and run \"podmesh backup list\""
+            problems.append(
+                HostProblem("cannot read the repository: \(error)", fix: fix, isError: false))
         }
+        let report: BackupReport = BackupReport(objects, backups: backups, at: .now)
         let notes: [String] = report.rows.map {
             "\($0.title): "
                 + ($0.isCovered ? "last backup \($0.lastSuccess?.rfc3339 ?? "never")" : $0.status)
         }
-        return (notes, problems.map { HostProblem($0.message, fix: $0.fix, isError: false) })
+        problems += report.problems.map {
+            HostProblem($0.message, fix: $0.fix, isError: $0.isError)
+        }
+        return (notes, problems)
+    }
+
+    private func nodeProblems(_ settings: ResticSettings) -> [HostProblem] {
+        var problems: [(message: String, fix: String)] = []
+        let kind: ResticRepository? = ResticRepository(settings.repository)
+        if let problem = settings.problem { problems.append((problem, "correct it")) }
+        if let name = ResticProcess.missingPackage(for: kind) {
+            problems.append(("\(name) is not installed", "apt install \(name)"))
+        }
+        let own: [String] = [
+            configuration.storage.localDirectory, configuration.dataDirectory, "/",
+        ]
+        if kind == .directory,
+            own.contains(where: { BackupWorkspace.isOnOneDisk($0, settings.repository) })
+        {
+            problems.append(
+                (
+                    "the repository \(settings.repository) is on this node's own disk",
+                    "mount its NAS or disk, and move the repository there"
+                ))
+        }
+        return problems.map { HostProblem($0.message, fix: $0.fix, isError: false) }
+    }
+
+    func requireWritable(_ objects: BackupObjects) throws {
+        guard objects.ledger?.isRehearsal == true else { return }
+        throw StorageError("this cluster is a rehearsal, and never writes to the repository")
     }
 
     /// Makes the write that `decide` derives from the newest ledger.
@@ -71,6 +110,7 @@ package struct BackupAdministration: Sendable {
 
     /// Waits until the ledger knows the subjects, and has a new repository opened.
     private func prepare(for subjects: [BackupSubject], _ objects: BackupObjects) async throws {
+        try requireWritable(objects)
         let repository: String = try await ResticProcess(objects.settings, api).location
         var ledger: BackupLedger?
         try await poll(for: .seconds(30), or: Self.notBegun.description) {
@@ -104,6 +144,7 @@ package struct BackupAdministration: Sendable {
         guard !subjects.isEmpty else {
             throw StorageError("there is no such PVC to back up; see \"podmesh backup list\"")
         }
+        for problem in objects.settings.map(nodeProblems) ?? [] { say("warning: \(problem)") }
         try await run(subjects, objects)
     }
 
@@ -111,6 +152,10 @@ package struct BackupAdministration: Sendable {
         let objects: BackupObjects = try await objects()
         try await prepare(for: [.check], objects)
         try await run([.check], objects, flags: readsData ? [.readsData] : [])
+        guard let damage = try await api.ledger()?.damage else { return }
+        throw StorageError(
+            "this check has not read the data that was found damaged (\(damage.message)); add "
+                + "--read-data, or \(RepositoryDamage.remedy)")
     }
 
     /// Has the next pruning remove the backups of deleted PVCs, or those of another cluster.
@@ -118,6 +163,7 @@ package struct BackupAdministration: Sendable {
         async throws
     {
         let objects: BackupObjects = try await objects()
+        try requireWritable(objects)
         let chosen: [StoredBackup] = try await backups(objects)
             .forgettable(of: claim, series: series, objects)
         let titles: [String] = Set(chosen.map(\.label.title)).sorted()
@@ -128,7 +174,7 @@ package struct BackupAdministration: Sendable {
     }
 
     /// Asks for a run of each, and reports them as they end.
-    private func run(
+    func run(
         _ subjects: [BackupSubject], _ objects: BackupObjects, flags: Set<BackupRecord.Flag> = []
     ) async throws {
         try await change { ledger in
@@ -156,8 +202,18 @@ package struct BackupAdministration: Sendable {
                 guard let record = ledger[subject] else { return true }
                 let isOver: Bool = !record.isRunning && !record.flags.contains(.requested)
                 guard isOver || Instant.now - idleSince > .seconds(30) else { return false }
-                let error: String =
+                var error: String =
                     isOver ? record.error : "no node has begun it; it runs when its node is up"
+                if error.isEmpty, subject.isBackup,
+                    let doubt = BackupReport.doubt(about: record, of: objects.claim(of: subject))
+                {
+                    let text: String = "the backup \(doubt.message); \(doubt.fix)"
+                    if record.defect.isEmpty {
+                        say("\(record.name): \(text)")
+                    } else {
+                        error = text
+                    }
+                }
                 say("\(record.name): \(error.isEmpty ? "done" : "failed: \(error)")")
                 if !error.isEmpty { failureCount += 1 }
                 return true
@@ -174,14 +230,21 @@ extension BackupRecord {
 
 extension ResticProcess {
     /// For a command, which would otherwise wait for ever on a repository that does not respond.
-    package func listPatiently() async throws -> [StoredBackup] {
+    package func listPatiently(for limit: Span = .minutes(5), say: (String) -> Void = { _ in })
+        async throws -> [StoredBackup]
+    {
         var restic: ResticProcess = self
-        let deadline: Instant = .now + .minutes(5)
+        let deadline: Instant = .now + limit
         restic.supervisor = { _, _ in
             guard deadline < .now else { return }
-            throw StorageError("the repository has not listed its backups within five minutes")
+            throw StorageError("the repository has not listed its backups in time")
         }
-        return try await onThreadOfItsOwn { [restic] in try restic.list() }
+        let listing: RepositoryListing = try await onThreadOfItsOwn { [restic] in try restic.list()
+        }
+        if let line = listing.unreadable {
+            say("WARNING: a backup, perhaps the newest, is unreadable and left out: \(line)")
+        }
+        return listing.backups
     }
 
     /// For a machine without a cluster.

@@ -1,5 +1,5 @@
-import BackupPlan
-package import Base
+package import BackupPlan
+import Base
 import Ceph
 import Daemon
 import Disk
@@ -16,15 +16,15 @@ import Store
 /// repository. The daemons restore the PVCs.
 package struct ClusterRestore: Sendable {
     private let restic: ResticProcess
-    private let series: String?
-    private let limit: WallTime?
+    private let choice: BackupChoice
+    private let isRehearsal: Bool
     private let say: @Sendable (String) -> Void
 
     package init(
-        from restic: ResticProcess, series: String?, until limit: WallTime?,
+        from restic: ResticProcess, _ choice: BackupChoice, isRehearsal: Bool,
         say: @escaping @Sendable (String) -> Void
     ) {
-        (self.restic, self.series, self.limit, self.say) = (restic, series, limit, say)
+        (self.restic, self.choice, self.isRehearsal, self.say) = (restic, choice, isRehearsal, say)
     }
 
     /// Whether an earlier run has written the data directory. Throws if that is another cluster's.
@@ -40,6 +40,11 @@ package struct ClusterRestore: Sendable {
                 "this node belongs to a cluster; restore on a new machine, or run \"podmesh reset\""
             )
         }
+        guard ledger.map(BackupLedger.init)?.isRehearsal == isRehearsal else {
+            throw StorageError(
+                "this node's cluster is \(isRehearsal ? "no" : "a") rehearsal; restore on another "
+                    + "machine, or run \"podmesh reset\" first")
+        }
         say(
             "This node's cluster has been restored from \(origin) already. To restore again, run "
                 + "\"podmesh reset\" first.")
@@ -50,20 +55,18 @@ package struct ClusterRestore: Sendable {
     package func run(_ configuration: MachineConfiguration, confirm: () throws -> Void) async throws
     {
         say("Reading the repository.")
-        let backups: [StoredBackup] = try await restic.listPatiently()
-        let origin: StoredBackup = try ClusterRestorePlan.choose(
-            among: backups, series: series, until: limit)
-        let file: MemoryFile = try MemoryFile()
-        try restic.dump(ResticProcess.clusterName, of: origin.id, to: file.path)
-        let archive: SnapshotArchive = try SnapshotArchive(opening: file.path, with: .init())
-        withExtendedLifetime(file) {}
+        let backups: [StoredBackup] = try await restic.listPatiently(say: say)
+        let origin: StoredBackup = try ClusterRestorePlan.choose(among: backups, choice)
+        let archive: SnapshotArchive = try restic.archive(of: origin)
         let snapshot: Snapshot = archive.store.snapshot
         var objects: BackupObjects = BackupObjects()
         objects.ledger = snapshot[BackupLedger.key]?.object.map(BackupLedger.init)
         objects.readClaims(snapshot)
         var plan: ClusterRestorePlan = ClusterRestorePlan(
-            objects, attachments: snapshot.all(), origin: origin, backups: backups, until: limit,
-            repository: restic.location, uid: UUID().uuidString.lowercased(), at: .now)
+            objects, attachments: snapshot.all(), origin: origin, backups: backups,
+            until: choice.limit,
+            repository: restic.location, uid: UUID().uuidString.lowercased(),
+            isRehearsal: isRehearsal, at: .now)
         let settings: ClusterSettings = ClusterSettings(
             snapshot[ClusterSettings.key]?.object ?? [:])
         plan.use(
@@ -88,15 +91,28 @@ package struct ClusterRestore: Sendable {
     private func summary(_ plan: ClusterRestorePlan, _ origin: StoredBackup, objectCount: Int)
         -> String
     {
-        let claims: [String] = plan.claims.map { title, backup in
-            let source: String? = backup.map { "\($0.time.rfc3339) (\($0.label.consistency))" }
-            return "\n    \(title): \(source ?? "NO BACKUP; its Pods will wait")"
+        """
+        This machine becomes the first node of the cluster as it was at \(origin.time.rfc3339), \
+        with \(objectCount) objects and a new CA. \
+        \(isRehearsal ? "As a rehearsal, it never writes to the repository. " : "")Nothing is \
+        overwritten: a volume that has survived keeps its data.\
+        \(plan.lines.isEmpty ? "" : " The others are restored from:")
+        """ + plan.lines.map { "\n    \($0)" }.joined()
+    }
+}
+
+extension ResticProcess {
+    /// Reads one of the cluster's snapshots, without writing it to a disk.
+    func archive(of backup: StoredBackup) throws -> SnapshotArchive {
+        let file: MemoryFile = try MemoryFile()
+        defer { withExtendedLifetime(file) {} }
+        do {
+            try dump(Self.clusterName, of: backup.id, to: file.path)
+        } catch let error as DamageError {
+            throw StorageError(
+                "the cluster's backup of \(backup.time.rfc3339) is damaged; choose an earlier one "
+                    + "with --at: \(error)")
         }
-        return """
-            This machine becomes the first node of the cluster as it was at \
-            \(origin.time.rfc3339), with \(objectCount) objects and a new CA. Nothing is \
-            overwritten: a volume that has survived keeps its data.\
-            \(claims.isEmpty ? "" : " The others are restored from:")
-            """ + claims.joined()
+        return try SnapshotArchive(opening: file.path, with: .init())
     }
 }

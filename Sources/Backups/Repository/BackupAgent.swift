@@ -73,6 +73,7 @@ package actor BackupAgent {
             guard known == view.objects.nodes.map(\.name) else { return await refresh() }
         }
         (view.wall, view.alive) = (.now, daemon.alive)
+        view.spareSeries = BackupLedger.randomSeries()
         view.isCurrent = daemon.isCurrent && daemon.hasLeader
         if view.objects.settings != nil {
             view.storageNode = daemon.cluster?.coordinator(among: view.alive)
@@ -119,7 +120,8 @@ package actor BackupAgent {
         let traffic: NIOLockedValueBox<Traffic> = NIOLockedValueBox(Traffic())
         running[ticket] = traffic
         let runner: BackupRunner = BackupRunner(
-            configuration: configuration, host: host, settings: core.settings
+            configuration: configuration, host: host, settings: core.settings,
+            lockHost: core.lockHost
         ) { read, written in
             try traffic.withLockedValue {
                 ($0.read, $0.written) = (read, written)
@@ -130,6 +132,8 @@ package actor BackupAgent {
             let result: BackupResult
             do {
                 result = .success(try await runner.perform(action))
+            } catch let error as DamageError {
+                result = .success(.damage(error.description))
             } catch {
                 result = .failure(StorageError(error))
             }
@@ -154,8 +158,14 @@ package actor BackupAgent {
             "When the last good backup of a PVC, or without one of the cluster, began.",
             backups.map { ($0, "\($1.lastSuccess?.seconds ?? 0)") })
         text.add(
-            .gauge, "podmesh_restic_failing", "1 if its last backup failed, or is overdue.",
-            backups.map { ($0, $1.error.isEmpty ? "0" : "1") })
+            .gauge, "podmesh_restic_failing",
+            "1 if its last backup failed, is overdue, is not sound or has shrunk, or the "
+                + "repository is damaged.",
+            backups.map { labels, record in
+                let isGood: Bool =
+                    record.error.isEmpty && record.defect.isEmpty && !record.showsLoss
+                return (labels, isGood && ledger.damage == nil ? "0" : "1")
+            })
     }
 }
 
@@ -163,5 +173,11 @@ extension BackupObjects {
     mutating func readClaims(_ snapshot: Snapshot) {
         nodes = snapshot.all()
         setClaims(snapshot.all(), volumes: snapshot.all())
+    }
+}
+
+extension BackupLedger {
+    static func randomSeries() -> String {
+        String(UInt32.random(in: (1 << 28)...(.max)), radix: 16)
     }
 }

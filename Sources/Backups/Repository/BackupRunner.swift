@@ -19,9 +19,10 @@ struct BackupRunner: Sendable {
     let host: BackupHost
     /// Those of the action's job.
     let settings: ResticSettings?
+    let lockHost: String?
     let supervisor: ResticProcess.Supervisor
 
-    private var api: StorageAPI { StorageAPI(configuration) }
+    var api: StorageAPI { StorageAPI(configuration) }
 
     func perform(_ action: BackupAction) async throws -> BackupResponse {
         switch action {
@@ -34,27 +35,36 @@ struct BackupRunner: Sendable {
             return .pods(try await api.list(in: namespace, where: "spec.nodeName%3D\(node)"))
         case .oweHooks(let hooks): try await onThreadOfItsOwn { try BackupWorkspace.owe(hooks) }
         case .runHook(let hook): try await run(hook)
-        case .open(let mayCreate): try await withRestic { try $0.open(mayCreate: mayCreate) }
-        case .save(let claim?, let label): return try await save(claim, label)
-        case .save(nil, let label): return try await saveCluster(label)
-        case .list: return .backups(try await withRestic { try $0.list() })
-        case .prune(let ids): try await withRestic { try $0.prune(forgetting: ids) }
-        case .check(let readsData): try await withRestic { try $0.check(readsData: readsData) }
-        case .inspect(let claim):
-            if let volume = replicated(claim) { return .hasData(try await volume.hasData()) }
-            let path: String = try localPath(of: claim)
-            return .hasData(try await onThreadOfItsOwn { try !FileTree.entries(of: path).isEmpty })
-        case .restore(let claim, let id): try await restore(claim, from: id)
+        case .open(let mayCreate):
+            return .locks(try await withRestic { try $0.open(mayCreate: mayCreate) })
+        case .unlock(let ids): try await withRestic { try $0.unlock(ids) }
+        case .save(let claim?, let label, let options):
+            return .saved(try await save(claim, label, options))
+        case .save(nil, let label, _): return .saved(try await saveCluster(label))
+        case .confirm(let target, let receipt):
+            try await withRestic { try $0.save(receipt, of: target?.claim) }
+        case .readBack(let id): try await withRestic { try $0.readBack(id) }
+        case .list: return .listing(try await withRestic { try $0.list() })
+        case .prune(let ids):
+            try await withRestic(holdsIndex: true) { try $0.prune(forgetting: ids) }
+        case .check(let scope):
+            let report: String? = try await withRestic(holdsIndex: true) { try $0.check(scope) }
+            if let report { return .damage(String(report.prefix(beforeByte: "\n"))) }
+        case .inspect(let claim): return .volume(try await VolumeRestore(self, claim).inspect())
+        case .restore(let claim, let options): try await VolumeRestore(self, claim).run(options)
         }
         return .done
     }
 
-    private func withRestic<Value: Sendable>(
-        _ body: @escaping @Sendable (ResticProcess) throws -> Value
+    func withRestic<Value: Sendable>(
+        holdsIndex: Bool = false, _ body: @escaping @Sendable (ResticProcess) throws -> Value
     ) async throws -> Value {
         var restic: ResticProcess = try await ResticProcess(settings, api)
         restic.cacheDirectory = BackupWorkspace.cache(of: configuration)
-        (restic.memoryMegabytes, restic.supervisor) = (settings?[.memoryMegabytes], supervisor)
+        (restic.lockHost, restic.supervisor) = (lockHost, supervisor)
+        restic.memoryMegabytes = settings.map {
+            BackupWorkspace.memoryMegabytes($0, holdsIndex: holdsIndex)
+        }
         return try await onThreadOfItsOwn { [restic] in
             try Folder.make(BackupWorkspace.cache(of: configuration))
             return try body(restic)
@@ -85,14 +95,14 @@ struct BackupRunner: Sendable {
         }
     }
 
-    private func replicated(_ target: BackupClaim) -> ReplicatedVolume? {
+    func replicated(_ target: BackupClaim) -> ReplicatedVolume? {
         guard let volume = target.volume, let image = volume.image else { return nil }
         return ReplicatedVolume(
             configuration, name: volume.name, image: image, isBlock: target.claim.isBlock)
     }
 
     /// Only a directory that this node's provisioner has made: the API could name any other.
-    private func localPath(of target: BackupClaim) throws -> String {
+    func localPath(of target: BackupClaim) throws -> String {
         let known: [String] = try LocalVolumeDirectories(dataDirectory: configuration.dataDirectory)
             .read()
         guard let volume = target.volume, let path = volume.localPath,
@@ -102,101 +112,64 @@ struct BackupRunner: Sendable {
     }
 
     /// restic encrypts it, so that its password alone opens it. Until then it stays off the disk.
-    private func saveCluster(_ label: BackupLabel) async throws -> BackupResponse {
+    private func saveCluster(_ label: BackupLabel) async throws -> SavedBackup {
         let (store, metadata): (StoreCore, RaftSnapshotMetadata) = try await host.currentState()
         return try await withRestic { restic in
             let file: MemoryFile = try MemoryFile()
             defer { withExtendedLifetime(file) {} }
             try SnapshotWriter.write(
                 store, metadata, to: file.path, .plain, savedAt: WallTime.now.seconds)
-            return try restic.save(contentsOf: file.path, as: ResticProcess.clusterName, label)
+            return try restic.save(
+                contentsOf: file.path, as: ResticProcess.clusterName, host: label.title,
+                tags: label.tags)
         }
     }
 
-    private func save(_ target: BackupClaim, _ label: BackupLabel) async throws -> BackupResponse {
-        func save(_ path: String) async throws -> BackupResponse {
-            try await withRestic {
-                try label.isBlock
-                    ? $0.save(contentsOf: path, as: ResticProcess.volumeName, label)
-                    : $0.save(directory: path, label)
+    /// A volume that cannot be stamped, as on a read-only disk, needs its backup all the more.
+    private func save(_ target: BackupClaim, _ label: BackupLabel, _ options: SaveOptions)
+        async throws -> SavedBackup
+    {
+        if let volume = replicated(target) { return try await save(volume, label, options) }
+        let path: String = try localPath(of: target)
+        return try await withRestic { restic in
+            let identity: LocalVolumeIdentity = LocalVolumeIdentity(path: path)
+            do {
+                try identity.verify()
+            } catch let error as Kubelet.RuntimeError {
+                throw StorageError(error.message)
             }
+            var saved: SavedBackup = try VolumeInstant(
+                path: path, options: options, gate: host.runtime.probeGate,
+                reserveBytes: BackupWorkspace.reserveBytes(in: identity.parent, configuration),
+                restic: restic
+            ).save(label)
+            saved.stampBefore = identity.stamp
+            if saved.flaw == nil { try? identity.setStamp(label.run) }
+            saved.stampAfter = identity.stamp
+            return saved
         }
-        guard let volume = replicated(target) else { return try await save(localPath(of: target)) }
+    }
+
+    private func save(_ volume: ReplicatedVolume, _ label: BackupLabel, _ options: SaveOptions)
+        async throws -> SavedBackup
+    {
         guard try await !volume.isHalfFilled() else {
             throw StorageError("an import or restore has not finished; repeat it")
         }
-        var response: BackupResponse = .done
-        do {
-            try await volume.withSnapshot { response = try await save($0) }
-        } catch {
-            guard case .saved(let id, _) = response else { throw error }
-            return .saved(id, flaw: "\(error)")
-        }
-        return response
-    }
-
-    private func restore(_ target: BackupClaim, from id: String) async throws {
-        // A read responds once this node has every write that was acknowledged before it.
-        func confirm() async throws {
-            let record: BackupRecord? = try await api.ledger()?[.restore(target.claim.uid)]
-            guard record?.runner == configuration.name.text, record?.snapshot == id else {
-                throw StorageError("the restore was cancelled")
-            }
-        }
-        guard let volume = replicated(target) else {
-            return try await restore(id, to: localPath(of: target), confirm)
-        }
-        try await volume.fill { _ in
-            try await confirm()
-        } _: { path in
+        try? await volume.setStamp(label.run)
+        // If the snapshot is lost meanwhile, this throws, and the backup gets no receipt.
+        return try await volume.withSnapshot { path in
             try await withRestic { restic in
-                guard !target.claim.isBlock else {
-                    return try restic.dump(ResticProcess.volumeName, of: id, to: path)
+                guard label.isBlock else {
+                    return try BackupWorkspace.withVolume(path, isReadOnly: true) {
+                        try restic.save(volumeIn: $0, label, options)
+                    }
                 }
-                try BackupWorkspace.withVolume(path, isReadOnly: false) {
-                    try restic.restore(id, in: $0)
-                }
+                return try restic.save(
+                    contentsOf: path, as: ResticProcess.volumeName, host: label.title,
+                    tags: label.tags)
             }
         }
-    }
-
-    /// Beside the volume, where no Pod can reach it. The old data stays until the new is complete.
-    private func restore(_ id: String, to path: String, _ confirm: () async throws -> Void)
-        async throws
-    {
-        let parent: String = String(path[..<(path.lastByteIndex(of: "/") ?? path.startIndex)])
-        let staging: String = BackupWorkspace.staging(in: parent)
-        func clear() async throws { try await onThreadOfItsOwn { try FileTree.remove(staging) } }
-        try await clear()
-        do {
-            try await withRestic { unguarded in
-                try SystemCommand.run("mkdir", ["--parents", parent])
-                try Folder.make(staging)
-                var restic: ResticProcess = unguarded
-                restic.supervisor = { read, written in
-                    try supervisor(read, written)
-                    guard
-                        FileSystemHealth.freeBytes(at: parent) ?? .max
-                            < BackupDirectory.reserveBytes
-                    else { return }
-                    throw StorageError("the disk of \(parent) is nearly full; free space on it")
-                }
-                try restic.restore(id, in: staging)
-            }
-            try await confirm()
-            try await onThreadOfItsOwn {
-                guard rename(path, "\(staging)/old") == 0 || errno == ENOENT else {
-                    throw ShellError.system("move \(path) aside")
-                }
-                try Folder.rename(
-                    "\(staging)/\(ResticProcess.volumeName)", to: path, calls: DiskCalls())
-                try Folder.sync(parent, calls: DiskCalls())
-            }
-        } catch {
-            try? await clear()
-            throw error
-        }
-        try await clear()
     }
 }
 

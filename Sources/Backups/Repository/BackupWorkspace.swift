@@ -1,6 +1,7 @@
 import BackupPlan
 import Base
 import ContainerRuntime
+import CoreFoundation
 import Foundation
 import HostSystem
 package import NodeConfiguration
@@ -8,9 +9,9 @@ import Objects
 import ReplicatedStorage
 
 /// What a node's one run at a time uses of the machine: a cgroup, a mount point, restic's cache and
-/// a directory to restore into.
+/// a directory to restore or copy into.
 package enum BackupWorkspace {
-    private static let directory: String = "/run/podmesh/backup"
+    static let directory: String = "/run/podmesh/backup"
     private static let mountPoint: String = "\(directory)/\(ResticProcess.volumeName)"
     private static let hooksFile: String = "\(directory)/hooks"
     /// `MS_NOSYMFOLLOW` and `ST_NOSYMFOLLOW`, since Linux 5.10.
@@ -23,6 +24,31 @@ package enum BackupWorkspace {
     /// Beside the volumes, so that one can be renamed into place.
     static func staging(in volumeDirectory: String) -> String {
         "\(volumeDirectory)/\(LocalProvisioner.volumePrefix)restoring"
+    }
+
+    /// What optional copies leave free in a directory. The kubelet evicts Pods when less than 15%
+    /// of its disk is free.
+    static func reserveBytes(in path: String, _ configuration: MachineConfiguration) -> Int {
+        var status: statvfs = statvfs()
+        guard isOnOneDisk(path, configuration.dataDirectory), statvfs(path, &status) == 0 else {
+            return BackupDirectory.reserveBytes
+        }
+        return Int(clamping: status.f_blocks &* status.f_frsize) / 100 * 15 + (64 << 20)
+    }
+
+    static func isOnOneDisk(_ first: String, _ second: String) -> Bool {
+        var (one, other): (stat, stat) = (stat(), stat())
+        return stat(first, &one) == 0 && stat(second, &other) == 0 && one.st_dev == other.st_dev
+    }
+
+    /// Pruning and checks hold the whole index in memory, so by default they get half of what is
+    /// available.
+    static func memoryMegabytes(_ settings: ResticSettings, holdsIndex: Bool) -> Int {
+        guard holdsIndex, !settings.isSet(.memoryMegabytes),
+            let text = try? SystemFile.text(of: "/proc/meminfo"),
+            let kilobytes = text.firstMatch(of: /MemAvailable: *(\d+)/).flatMap({ Int($0.1) })
+        else { return settings[.memoryMegabytes] }
+        return max(settings[.memoryMegabytes], kilobytes >> 11)
     }
 
     private static func makeDirectory() throws {
@@ -101,6 +127,7 @@ package enum BackupWorkspace {
     static func cleanUp(_ configuration: MachineConfiguration) -> [BackupHook] {
         // A daemon that has never run restic, such as a benchmark's, must leave the node's alone.
         guard access(cache(of: configuration), F_OK) == 0 else { return [] }
+        PodPause.thaw()
         for _ in 0..<50 {
             let list: String = (try? SystemFile.text(of: "\(cgroups[0])/cgroup.procs")) ?? ""
             let processes: [Int32] = list.splitBytes(separator: "\n").compactMap { Int32($0) }

@@ -45,7 +45,7 @@ struct ResticCredentials: Sendable {
         return Dictionary(files) { $1 }
     }
 
-    /// Without what editors put around it. restic reads a password file the same way.
+    /// Without what editors put around it.
     private func text(of name: String) -> String {
         var bytes: ArraySlice<UInt8> = (data[name] ?? [])[...]
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { bytes = bytes.dropFirst(3) }
@@ -55,7 +55,19 @@ struct ResticCredentials: Sendable {
     }
 
     var environment: [String] {
-        Self.variables.filter { data[$0] != nil }.map { "\($0)=\(text(of: $0))" }
+        Self.variables.dropFirst().filter { data[$0] != nil }.map { "\($0)=\(text(of: $0))" }
+    }
+
+    /// The bytes as they are, which restic reads as it would the user's own file.
+    func passwordFile() throws -> MemoryFile { try MemoryFile(data["RESTIC_PASSWORD"] ?? []) }
+
+    /// What version 0.16 made of the password, if that may differ from restic's reading.
+    var alteredPassword: String? {
+        let isPlain: Bool = (data["RESTIC_PASSWORD"] ?? []).allSatisfy {
+            (0x20..<0x7F).contains($0) || (0x09...0x0D).contains($0)
+        }
+        let text: String = text(of: "RESTIC_PASSWORD")
+        return isPlain || text.containsNUL ? nil : text
     }
 
     /// ssh rejects a key with other line ends, or without the last.

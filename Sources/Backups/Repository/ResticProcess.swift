@@ -28,6 +28,8 @@ package struct ResticProcess: Sendable {
     /// With a limit, it runs in the ``BackupWorkspace``'s cgroup, and at the lowest priority.
     package var memoryMegabytes: Int?
     package var supervisor: Supervisor = { _, _ in }
+    /// The host name that restic writes into its locks; nil for the real one.
+    var lockHost: String?
 
     /// - Parameter origin: where the credentials are from, for errors.
     package init(_ location: String, credentials: [String: [UInt8]], in origin: String) throws {
@@ -56,6 +58,19 @@ package struct ResticProcess: Sendable {
         _ words: [String], input: String = "/dev/null", output: String? = nil,
         in directory: String = "/"
     ) throws -> Outcome {
+        let file: MemoryFile = try credentials.passwordFile()
+        defer { withExtendedLifetime(file) {} }
+        let outcome: Outcome = try run(
+            words, input, output, directory, password: "RESTIC_PASSWORD_FILE=\(file.path)")
+        guard outcome.exitCode != 0, outcome.errors.containsBytes("Fatal: wrong password"),
+            let altered = credentials.alteredPassword
+        else { return outcome }
+        return try run(words, input, output, directory, password: "RESTIC_PASSWORD=\(altered)")
+    }
+
+    private func run(
+        _ words: [String], _ input: String, _ output: String?, _ directory: String, password: String
+    ) throws -> Outcome {
         let (kept, errors): (MemoryFile, MemoryFile) = (try MemoryFile(), try MemoryFile())
         // restic often loses the last words of an ssh that fails.
         let sshLog: MemoryFile = try MemoryFile()
@@ -70,12 +85,18 @@ package struct ResticProcess: Sendable {
             if memoryMegabytes != nil { BackupWorkspace.removeCgroups() }
             withExtendedLifetime((kept, errors, sshLog, secrets, standard)) {}
         }
-        let script: String = "cd \"$0\"; \(entry) restic \"$@\""
+        let renaming: [String]? = lockHost.map {
+            [
+                "unshare", "--uts", "sh", "-c", #"echo "$0" >/proc/sys/kernel/hostname; exec "$@""#,
+                $0,
+            ]
+        }
+        let script: String = "cd \"$0\"; \(entry) \"$@\""
         let process: Int32 = try Spawn(
             program: "/bin/sh",
-            arguments: ["sh", "-ec", script, directory]
+            arguments: ["sh", "-ec", script, directory] + (renaming ?? []) + ["restic"]
                 + options(secrets.map { $0?.path }, sshLog: sshLog.path) + words,
-            environment: environment
+            environment: environment + [password]
         ).start(standard: standard.map(\.descriptor))
         let status: Int32 = try wait(for: process)
         guard status & 0x7F == 0 else {
@@ -83,7 +104,7 @@ package struct ResticProcess: Sendable {
                 "restic was killed by signal \(status & 0x7F); if it lacks memory, raise "
                     + "restic.memoryMegabytes")
         }
-        if output != nil { try standard[1].sync() }
+        if output ?? "/dev/null" != "/dev/null" { try standard[1].sync() }
         let texts: [[UInt8]] = try [kept, sshLog, errors].map {
             try File(opening: $0.path, O_RDONLY).read(countMax: Self.outputBytesMax)
         }

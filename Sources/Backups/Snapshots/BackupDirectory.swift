@@ -1,5 +1,6 @@
 import BackupPlan
 package import Base
+import CoreFoundation
 import Disk
 import Foundation
 package import HostSystem

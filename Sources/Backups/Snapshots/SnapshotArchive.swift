@@ -1,4 +1,6 @@
+import BackupPlan
 package import Base
+import Ceph
 import ClusterSetup
 import Crypto
 import Daemon
@@ -7,6 +9,7 @@ import Gossip
 package import HostSystem
 import JSON
 package import NodeConfiguration
+import Objects
 import PKI
 import Raft
 import Store
@@ -87,7 +90,16 @@ package struct SnapshotArchive: Sendable {
     package func restore(
         _ configuration: MachineConfiguration, oldFolder: String?, at now: WallTime
     ) throws(ShellError) {
-        try Self.restore(store, metadata, as: configuration, oldFolder: oldFolder, at: now)
+        // The original may still run, so this cluster gets a series of backups of its own.
+        var changed: StoreCore = store
+        if let old = store.snapshot[BackupLedger.key]?.object {
+            var ledger: JSON = old.merged(
+                with: BackupLedger(configMap: old)
+                    .patch(beginning: BackupLedger.randomSeries(), isShared: false))
+            ledger["metadata"]?["resourceVersion"] = .none
+            try changed.commit([.put(Key(BackupLedger.key), ledger.bytes)], by: configuration.name)
+        }
+        try Self.restore(changed, metadata, as: configuration, oldFolder: oldFolder, at: now)
     }
 
     /// With a new CA, and with changes to the snapshot's objects.

@@ -14,10 +14,14 @@ function records(cluster) {
   });
 }
 
-function stateOf({ key, runner, error, lastSuccess }) {
+function stateOf({ key, runner, error, lastSuccess, defect, formerSize, displaced }, damage) {
   if (key.startsWith("restore.")) return state(error ? "bad" : "warning", "↓", "Restoring");
   if (runner) return state("idle", "↑", "Running");
   if (error) return state("bad", "✕", "Failed");
+  if (damage) return state("bad", "✕", "Repository damaged");
+  if (defect) return state("bad", "✕", "Not sound");
+  if (formerSize) return state("warning", "!", "Shrunk");
+  if (displaced) return state("warning", "!", "Older volume");
   return lastSuccess ? state("good", "✓", "Backed up") : state("idle", "–", "No backup yet");
 }
 
@@ -27,12 +31,13 @@ export function renderBackups(cluster) {
       "tr",
       { "data-key": record.key },
       element("th", { scope: "row" }, String(record.title)),
-      tag("td", badge(stateOf(record))),
+      tag("td", badge(stateOf(record, cluster.backups.objects[0].data.damage))),
       tag(
         "td",
         record.lastSuccess &&
           `${duration(cluster.now - Date.parse(record.lastSuccess))} ago, ${record.lastSuccess}`,
         record.error && tag("div.muted", String(record.error)),
+        record.defect && tag("div.muted", String(record.defect)),
       ),
     );
   const all = records(cluster).sort((left, right) => compareNames(left.title, right.title));

@@ -14,32 +14,21 @@ package struct ClusterRestorePlan: Sendable {
 
     /// Nil deletes the object.
     package private(set) var changes: [(key: ObjectKey, json: JSON?)] = []
-    /// The PVCs that are held, each with the short ID of its backup if it has one.
+    /// The PVCs that are held, each with its backup if it has one.
     package private(set) var claims: [(title: String, backup: StoredBackup?)] = []
+    /// A line for each of those, and for every other PVC in the repository.
+    package private(set) var lines: [String] = []
     private var records: [(BackupSubject, BackupRecord)] = []
 
     /// Of the cluster's snapshots, the one to restore.
-    package static func choose(among all: [StoredBackup], series: String?, until limit: WallTime?)
-        throws(StorageError) -> StoredBackup
-    {
-        let snapshots: [StoredBackup] = all.filter {
-            $0.label.title == BackupLabel.clusterTitle
-                && series ?? $0.label.series == $0.label.series
+    package static func choose(
+        among all: [StoredBackup], _ choice: BackupChoice, _ ledger: BackupLedger? = nil
+    ) throws(StorageError) -> StoredBackup {
+        let snapshots: [StoredBackup] = all.filter { $0.label.title == BackupLabel.clusterTitle }
+        guard let chosen = try snapshots.choose(choice, ledger) else {
+            throw StorageError("the repository has no backup of a cluster\(choice.text)")
         }
-        let newest: [StoredBackup] = Dictionary(grouping: snapshots, by: \.label.series)
-            .compactMap { $1.newest(preferring: $0, until: limit) }.sorted { $0.time < $1.time }
-        guard let only = newest.first else {
-            throw StorageError(
-                "the repository has no such backup of a cluster; see \"podmesh backup list\"")
-        }
-        guard newest.count == 1 else {
-            let lines: [String] = newest.map {
-                "\n    \($0.label.series), until \($0.time.rfc3339)"
-            }
-            throw StorageError(
-                "the repository has several clusters; choose one with --series:" + lines.joined())
-        }
-        return only
+        return chosen
     }
 
     /// - Parameters:
@@ -48,25 +37,29 @@ package struct ClusterRestorePlan: Sendable {
     package init(
         _ objects: BackupObjects, attachments: [VolumeAttachment], origin: StoredBackup,
         backups all: [StoredBackup], until limit: WallTime?, repository: String, uid: String,
-        at now: WallTime
+        isRehearsal: Bool = false, at now: WallTime
     ) {
-        let usable: [String: [StoredBackup]] = Dictionary(
-            grouping: all.without(objects.ledger?.discarded ?? []), by: \.label.uid)
+        let sources: RestoreSources = RestoreSources(all, origin, objects.ledger, until: limit)
         for target in objects.sortedClaims where !target.isEphemeral {
-            let claim: VolumeClaim = target.claim
-            let pending: BackupRecord? = objects.ledger?[.restore(claim.uid)]
-            let newest: StoredBackup? = usable[claim.uid]?
-                .newest(preferring: origin.label.series, until: limit)
-            // The snapshot may have been taken while the PVC waited for an earlier restore.
-            let backup: StoredBackup? =
-                newest?.label.series == origin.label.series
-                    && newest?.label.order ?? 0 > origin.label.order
-                ? newest : all.first { $0.shortID == pending?.snapshot } ?? newest
-            guard target.place != nil || target.volume?.localPath != nil || pending != nil else {
-                continue
+            let pending: BackupRecord? = objects.ledger?[.restore(target.claim.uid)]
+            let backup: StoredBackup? = sources.backup(of: target.claim)
+            // A PVC may have got its volume between the snapshot and its own backup.
+            guard
+                target.place != nil || target.volume?.localPath != nil || pending != nil
+                    || (target.volume == nil && backup != nil)
+            else { continue }
+            var record: BackupRecord = BackupRecord(target.claim.title, at: now)
+            record.flags = [.keepsData]
+            if let backup {
+                record.setSource(backup)
+                record.home = pending?.home ?? (target.volume == nil ? backup.label.node : "")
+                record.survivors = VolumeState.runs(from: backup.label.run, in: sources.lineage)
             }
-            hold(target, for: backup, home: pending?.home ?? "", at: now)
+            hold(target, record)
+            claims.append((target.claim.title, backup))
+            lines.append(sources.line(target.claim.title, backup))
         }
+        lines += sources.lines(besides: Set(claims.filter { $1 != nil }.map(\.title)))
         // Storage starts anew. A storage node that has survived puts its Secret back.
         let stale: [ObjectKey] =
             [StorageCluster.key, StorageReport.key]
@@ -79,33 +72,28 @@ package struct ClusterRestorePlan: Sendable {
         ledger["metadata"]?["uid"] = .string(uid)
         ledger["metadata"]?["creationTimestamp"] = .string(now.rfc3339)
         ledger["metadata"]?["annotations"] = [Self.originAnnotation: .string(origin.shortID)]
+        ledger["data"]?[BackupLedger.Note.ancestors.rawValue] =
+            .string(sources.lineage.joined(separator: " "))
+        if isRehearsal { ledger["data"]?[BackupLedger.Note.rehearsal.rawValue] = "true" }
         changes.append((BackupLedger.key, ledger))
     }
 
-    private mutating func hold(
-        _ target: BackupClaim, for backup: StoredBackup?, home: String, at now: WallTime
-    ) {
-        var json: JSON = target.claim.json
-        var record: BackupRecord = BackupRecord(target.claim.title, at: now)
-        (record.snapshot, record.home) = (backup?.shortID ?? "", home)
-        record.flags = [.keepsData]
-        if case .local(_, let node) = target.place, let volume = target.volume, backup != nil {
+    private mutating func hold(_ target: BackupClaim, _ wanted: BackupRecord) {
+        var (json, record): (JSON, BackupRecord) = (target.claim.json, wanted)
+        let hasBackup: Bool = !record.snapshot.isEmpty
+        if case .local(_, let node) = target.place, var volume = target.volume {
             record.home = node
             if !volume.isReclaimed { record.flags.insert(.retains) }
-            changes.append((volume.key, .none))
-            json["spec"]?["volumeName"] = .none
-            json["status"] = ["phase": "Pending"]
-            for name in ["pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller"]
-            {
-                json["metadata"]?["annotations"]?[name] = .none
-            }
+            if hasBackup { json = target.claim.unbound.json }
+            // Without a backup, lifting the hold lets it start empty.
+            volume.json["metadata"]?["annotations"]?[LocalProvisioner.createdAnnotation] = .none
+            changes.append((volume.key, hasBackup ? .none : .some(volume.json)))
         }
         json["metadata"]?["annotations"]?["volume.kubernetes.io/selected-node"] = .none
         json[path: ["metadata", "annotations", RestoreHold.annotation]] =
             .string(RestoreHold.held.rawValue)
         changes.append((target.claim.key, json))
-        claims.append((target.claim.title, backup))
-        if backup != nil { records.append((.restore(target.claim.uid), record)) }
+        if hasBackup { records.append((.restore(target.claim.uid), record)) }
     }
 
     /// Points the settings and the Secret at the repository that the restore reads.

@@ -1,36 +1,59 @@
 package import Base
-import JSON
+package import JSON
 package import Objects
 package import ReplicatedStorage
 
+/// Which backup a command asks for.
+package struct BackupChoice: Sendable {
+    package var series: String?
+    package var limit: WallTime?
+
+    package init(series: String? = nil, until limit: WallTime? = nil) {
+        (self.series, self.limit) = (series, limit)
+    }
+
+    /// For an error that says that there is none.
+    package var text: String {
+        (series.map { " in the series \($0)" } ?? "") + (limit.map { " until \($0.rfc3339)" } ?? "")
+            + "; see \"podmesh backup list\""
+    }
+}
+
 /// What `podmesh backup restore --pvc` checks and records. The daemons do the rest.
 package struct RestoreRequest: Sendable {
+    /// In the root of a volume that was restored in part.
+    package static let damageListName: String = "podmesh-damaged-files.txt"
+
     package let backup: StoredBackup
     /// The PVC to fill, which need not exist.
     package let target: ObjectKey
     private let existing: BackupClaim?
     private let home: String
+    /// A newer backup is the default, but may be unsound or far smaller.
+    private let alternative: StoredBackup?
+    /// Leaves out the files that are damaged.
+    package var isPartial: Bool = false
+    /// The PVC as it was backed up, for its labels and annotations.
+    package var original: JSON?
 
     /// - Parameters:
     ///   - source: the PVC that was backed up.
     ///   - node: gets a new local PVC if the backup's own node is not Ready.
     package init(
-        _ source: ObjectKey, as name: String?, until limit: WallTime?, from all: [StoredBackup],
+        _ source: ObjectKey, as name: String?, _ choice: BackupChoice, from all: [StoredBackup],
         _ objects: BackupObjects, classes: [StorageClass], on node: String
     ) throws(StorageError) {
         if let old = objects.nodes.first(where: { !$0.supportsBackups }) {
             throw StorageError("a restore needs podmesh 0.16 on all nodes; upgrade \(old.name)")
         }
         let title: String = "\(source.namespace)/\(source.name)"
-        guard
-            let backup = all.without(objects.ledger?.unusable ?? [])
-                .filter({ $0.label.title == title })
-                .newest(preferring: objects.ledger?.series ?? "", until: limit)
-        else {
-            throw StorageError(
-                "PVC \(title) has no backup\(limit.map { " until \($0.rfc3339)" } ?? ""); see "
-                    + "\"podmesh backup list\"")
+        let own: [StoredBackup] = all.without(objects.ledger?.unusable ?? [])
+            .filter { $0.label.title == title }
+            .filter { choice.series != nil || objects.ledger?.isForeign($0) != true }
+        guard let backup = try own.choose(choice, objects.ledger) else {
+            throw StorageError("PVC \(title) has no backup\(choice.text)")
         }
+        alternative = own.alternative(to: backup)
         let key: ObjectKey = ObjectKey(
             .persistentVolumeClaims, namespace: source.namespace, name: name ?? source.name)
         (self.backup, target) = (backup, key)
@@ -43,7 +66,7 @@ package struct RestoreRequest: Sendable {
         let isHomeReady: Bool = former?.isReady == true && former?.isWorker == false
         home = isReplicated ? "" : isHomeReady ? backup.label.node : node
 
-        let advice: String = "delete it, or restore into another with --as"
+        let advice: String = "delete the PVC, or restore into another with --as"
         if existing?.volume == nil, !isReplicated, storage?.isLocal != true {
             throw StorageError(
                 "the StorageClass \"\(claim.className ?? "")\" is missing, or neither local nor "
@@ -64,9 +87,12 @@ package struct RestoreRequest: Sendable {
         guard claim.isBlock == backup.label.isBlock else {
             throw StorageError("PVC \(key.name) has another volumeMode than the backup; \(advice)")
         }
-        guard !isReplicated || claim.requestedBytes >= backup.label.bytes else {
+        // A local PVC may hold more than it has requested, and ext4 needs room of its own.
+        let needed: Int64 = max(
+            backup.label.bytes, backup.label.node.isEmpty ? 0 : (backup.size ?? 0) / 4 &* 5)
+        guard !isReplicated || claim.requestedBytes >= needed else {
             throw StorageError(
-                "PVC \(key.name) is smaller than the backup's \(sizeText(backup.label.bytes)); "
+                "PVC \(key.name) is smaller than the backup's \(sizeText(needed)); "
                     + "expand it first")
         }
     }
@@ -79,13 +105,15 @@ package struct RestoreRequest: Sendable {
             ?? false
         let source: String =
             "the backup \(backup.shortID) of \(isOfEarlier ? "an earlier " : "")PVC "
-            + "\(backup.label.title), taken at \(backup.time.rfc3339) "
-            + "(\(backup.label.consistency), series \(backup.label.series))"
+            + "\(backup.label.title), taken at \(backup.summary)"
         let title: String = "\(target.namespace)/\(target.name)"
-        return existing?.volume == nil
+        let change: String =
+            existing?.volume == nil
             ? "PVC \(title) is \(existing == nil ? "created and " : "")filled from \(source). "
                 + "Nothing is overwritten."
-            : "All data in PVC \(title) is overwritten with \(source)."
+            : "All data in PVC \(title) is overwritten with \(source). Without room for both, "
+                + "the old data is erased once the backup is verified, even if you cancel then."
+        return change + backup.warning(alternative: alternative)
     }
 
     /// Whether an earlier command has asked for the same.
@@ -94,6 +122,7 @@ package struct RestoreRequest: Sendable {
             let record = ledger?[.restore(claim.uid)]
         else { return false }
         return record.snapshot == backup.shortID && !record.flags.contains(.keepsData)
+            && record.flags.contains(.partial) == isPartial
     }
 
     /// Call it before and after ``hold``. Pods that came later wait for the restore.
@@ -114,7 +143,11 @@ package struct RestoreRequest: Sendable {
         var annotations: JSON = [RestoreHold.annotation: .string(RestoreHold.held.rawValue)]
         guard let claim = existing?.claim else {
             var json: JSON = backup.label.claim(target).json
-            json["metadata"]?["annotations"] = annotations
+            // A copy must not pass for the original, which Helm or Argo CD may manage.
+            if let original, VolumeClaim(original).key == target {
+                json = VolumeClaim(original).unbound.json.recreated
+            }
+            json = json.merged(with: ["metadata": ["annotations": annotations]])
             return .create(.persistentVolumeClaims, json)
         }
         annotations[BackupClaim.restoredAnnotation] = .some(.null)
@@ -141,7 +174,30 @@ package struct RestoreRequest: Sendable {
             return ledger.write([(.restore(claim.uid), known)])
         }
         var record: BackupRecord = BackupRecord(claim.title, at: now)
-        (record.snapshot, record.home) = (backup.shortID, home)
+        record.setSource(backup)
+        record.home = home
+        if isPartial {
+            record.flags = [.partial]
+            record.defect = "the files named in /\(Self.damageListName) were left out"
+        }
         return ledger.write([(.restore(claim.uid), record)])
+    }
+}
+
+extension [StoredBackup] {
+    /// Of one PVC's backups, the newest sound one that the user may prefer to the chosen.
+    func alternative(to chosen: StoredBackup) -> StoredBackup? {
+        filter {
+            $0.isSound && $0.label.order < chosen.label.order
+                && (!chosen.isSound || chosen.size?.isFarLess(than: $0.size ?? 0) == true)
+        }.newest(in: [chosen.label.series], until: nil)
+    }
+}
+
+extension StoredBackup {
+    /// Sentences to add to the summary of its restore.
+    func warning(alternative: StoredBackup?) -> String {
+        (isSound ? "" : " IT MAY BE INCONSISTENT; Pods wait until you accept it.")
+            + (alternative.map { " --at can choose the earlier one of \($0.summary)." } ?? "")
     }
 }

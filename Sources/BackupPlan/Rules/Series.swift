@@ -1,0 +1,87 @@
+package import Base
+package import JSON
+import Objects
+package import ReplicatedStorage
+
+/// The rule that copies of a cluster keep out of each other's backups. Each writes and prunes a
+/// series of its own, and a rehearsal writes nothing.
+///
+/// A restore begins a new series. A cloned or rolled-back disk shows only in the repository, where
+/// the original cannot be told from the copy. So both leave the series that they have shared.
+extension BackupLedger {
+    package var isRehearsal: Bool { notes[.rehearsal] != nil }
+
+    /// Its own series, and then those that it descends from, the nearest first.
+    var lineage: [String] {
+        [series] + (notes[.ancestors] ?? "").splitBytes(separator: " ").map(String.init)
+    }
+
+    /// Whether another cluster writes this one's series, or has left it for that reason.
+    func isShared(_ backups: [StoredBackup]) -> Bool {
+        backups.contains { $0.label.sharedSeries == series }
+            || backups.without(unusable).contains(where: isForeign)
+    }
+
+    /// Whether it is in this cluster's series, but newer than all that this cluster has saved.
+    func isForeign(_ backup: StoredBackup) -> Bool {
+        let label: BackupLabel = backup.label
+        guard label.series == series, backup.receipt != nil else { return false }
+        guard let record = self[label.uid.isEmpty ? .cluster : .claim(label.uid)], record.order > 0
+        else { return label.order > version }
+        return label.order > record.order
+            || (label.order == record.order && record.error.isEmpty
+                && record.snapshot != backup.firstID)
+    }
+
+    /// A merge patch of the ConfigMap. Everything is backed up again, and no run or pending
+    /// deletion carries over.
+    package func patch(beginning name: String, isShared: Bool) -> JSON {
+        let changes: [(BackupSubject, BackupRecord?)] = sorted.map { subject, old in
+            var record: BackupRecord = old
+            if subject.isBackup || old.isRunning { record.flags.insert(.requested) }
+            (record.runner, record.run) = ("", "")
+            return (subject, record)
+        }
+        let notes: Notes = [
+            .series: name, .ancestors: lineage.joined(separator: " "),
+            .sharedSeries: isShared ? series : "",
+        ]
+        return patch(changes, notes, discarding: [], pruned: discarded.sorted())
+    }
+}
+
+extension [StoredBackup] {
+    /// Of one PVC's or the cluster's backups, the newest that is not later than `limit`, from the
+    /// first series of the lineage that has one.
+    package func newest(in lineage: [String], until limit: WallTime?) -> StoredBackup? {
+        let early: [StoredBackup] = filter { $0.time.seconds <= limit?.seconds ?? .max }
+        for candidates in [early.filter(\.isConfirmed), early] {
+            for series in lineage {
+                let own: [StoredBackup] = candidates.filter { $0.label.series == series }
+                if let newest = own.max(by: { $0.label.order < $1.label.order }) { return newest }
+            }
+        }
+        return nil
+    }
+
+    /// The same, or else from the only series that has one. Throws if there are several.
+    package func choose(_ choice: BackupChoice, _ ledger: BackupLedger?) throws(StorageError)
+        -> StoredBackup?
+    {
+        let limit: WallTime? = choice.limit
+        if let series = choice.series { return newest(in: [series], until: limit) }
+        if let own = newest(in: ledger?.lineage ?? [], until: limit) { return own }
+        let each: [StoredBackup] = Set(map(\.label.series)).sorted()
+            .compactMap { newest(in: [$0], until: limit) }
+        guard each.count > 1 else { return each.first }
+        let lines: [String] = each.sorted { $0.time < $1.time }.map { backup in
+            let label: BackupLabel = backup.label
+            return "\n    \(label.series), until \(backup.time.rfc3339)"
+                + (label.writer.map { ", written by \($0)" } ?? "")
+                + (label.parentSeries.map { ", a copy or successor of \($0)" } ?? "")
+        }
+        throw StorageError(
+            "the repository has backups of several clusters; choose one with --series:"
+                + lines.joined())
+    }
+}
