@@ -51,6 +51,9 @@ struct Cluster: Sendable {
         of: 4, in: "repaired", networks: ["172.30.109"], option: "--installed")
     /// Three installed nodes, to lose with their disks.
     static let burnt = Cluster(of: 3, in: "burnt", networks: ["172.30.110"], option: "--installed")
+    /// Two installed servers, of which the second becomes a spare machine.
+    static let backedUp = Cluster(
+        of: 2, in: "backed-up", networks: ["172.30.116"], option: "--installed")
     /// An installed server and two workers.
     static let withWorkers = Cluster(
         of: 3, in: "workers", networks: ["172.30.113"], option: "--installed", servers: 1)

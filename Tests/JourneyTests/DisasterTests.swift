@@ -176,6 +176,8 @@ extension JourneyTests {
                 kubectl scale sts db --replicas 1
                 """, on: 2)
             try await cluster.waitForEvent("FailedScheduling", saying: "\"db\" is waiting")
+            // The old data is untouched until restic has delivered all of the new.
+            #expect(try await !run("kubectl get volumeattachments").contains("import-"))
             try await cluster.perform("kill", "machine-2")
             try await run("podmesh backup restore --pvc db --yes")
             try await cluster.perform("start", "machine-2")

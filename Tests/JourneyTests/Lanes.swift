@@ -11,7 +11,8 @@ actor Lanes {
         ?? min(8, ProcessInfo.processInfo.activeProcessorCount + 1)
     /// The longest suites start first, so that none is left to run by itself at the end.
     private static let first = [
-        "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers", "Outages",
+        "SoundBackups", "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers",
+        "Outages",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
         "Applications", "Workers", "Backups", "Reboots", "Recovery", "Guides", "PodPaths", "Setup",
         "PowerCuts", "SickDisks",

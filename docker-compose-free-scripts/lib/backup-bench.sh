@@ -46,3 +46,12 @@ END
             summary "$kind, ratio" times
     done
 }
+
+# Each of these backups is also restored, and must pass SQLite's integrity check.
+bench_pause() {
+    install_anew 1 >/dev/null
+    programs=$root/Tests/JourneyTests/Clients
+    BACKUP_RUNS=$runs PODMESH_STATE=$state PYTHONPATH=$programs "$root/.build/clients/bin/python" \
+        -B "$programs/backups/suite.py" sqlite >"$state/times"
+    sed -n 's/^pause //p' "$state/times" | summary pause ms
+}

@@ -1,0 +1,35 @@
+import Testing
+
+extension JourneyTests {
+    /// Backups as applications judge them; see `Clients/backups/suite.py`.
+    @Suite(.serialized, .running(.backedUp)) struct SoundBackups {
+        static func run(_ check: String, _ variables: [String: String] = [:]) async throws {
+            let cluster = Cluster.backedUp
+            let path = ["PYTHONPATH": "\(cluster.root)/Tests/JourneyTests/Clients"]
+            var command = cluster.client("backups/suite", path.merging(variables) { $1 })
+            command.arguments.append(check)
+            command.timeout = .seconds(1_800)
+            let result = try await command.run()
+            #expect(result.succeeded && result.lines.contains("ok \(check)"), "\(result)")
+        }
+
+        @Test(arguments: ["sqlite", "pause", "missing_disk", "damage", "namespace", "copies"])
+        func `the data comes back`(check: String) async throws { try await Self.run(check) }
+
+        /// Only `test --all` runs these. They need micromamba.
+        @Suite struct Slow {
+            @Test(arguments: [
+                "sqlite", "postgres", "scattered_writes", "passwords", "lost_metadata", "full_disk",
+                "helm",
+            ])
+            func `also in rarer cases`(check: String) async throws {
+                try await SoundBackups.run(check, ["BACKUP_RUNS": "20"])
+            }
+
+            @Test(arguments: ["sqlite", "damage", "passwords", "lost_metadata"])
+            func `also with a current restic`(check: String) async throws {
+                try await SoundBackups.run(check, ["NEWER_RESTIC": "1"])
+            }
+        }
+    }
+}
