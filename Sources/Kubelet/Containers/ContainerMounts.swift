@@ -16,6 +16,13 @@ extension ContainerBuilder {
                     "cannot find volume \"\(name)\" to mount into container "
                         + "\"\(container.name)\"")
             }
+            // containerd would create the directory if its disk has gone since the Pod started.
+            if let claimed = try? ClaimedVolume.find(volume, of: pod, in: sources),
+                claimed.isProvisionedHere, claimed.spec["local"] != nil
+            {
+                let isNew: Bool = claimed.annotations[LocalProvisioner.createdAnnotation] == nil
+                result.preparation.append(.provisionedVolume(path: location.path, mayCreate: isNew))
+            }
             var source = location.path
             if let subPath = try subPath(of: mount, in: container, values) {
                 source = paths.subPath(volume: name, container: container.name, mount: index)

@@ -172,10 +172,13 @@ def missing_disk():
         shell("podmesh backup now", says="on this node's own disk")
         stamp = volume.with_name(f".{volume.name}.stamp")
         first_stamp = stamp.read_text()
-        script("kill", NODE)
         away = volume.rename(volume.with_name("away"))
-        script("start", NODE)
+        # Neither a container's restart nor a boot creates it again.
+        shell("pkill -KILL --full '^sleep 9999'")
         wait_for_event(f"{volume.name} is missing")
+        script("kill", NODE)
+        script("start", NODE)
+        wait_for_event("FailedMount")
         # As where the volume has a disk of its own.
         volume.mkdir()
         shell(BACK_UP, fails=True, says="unknown, empty directory")
