@@ -37,12 +37,13 @@ def partition():
         stage.create("networking.k8s.io/v1", "NetworkPolicy", "clients", isolation)
         stage.start_replicas()
         start_waiting_pod(stage)
-        # The kernel of a paused VM is silent, too.
-        stage.fail("partition")
-        script("pause", stage.victim)
-        time.sleep(max(0, stage.start + 2 - time.time()))
-        script("heal")
-        script("resume", stage.victim)
+        # The kernel of a paused VM is silent, too. The scripts would take too long to keep to 2 s.
+        stage.start = time.time()
+        Machine(stage.victim).run("""daemon=$(pgrep --full '^podmesh run')
+            nft 'table ip frozen {
+                chain arriving { type filter hook prerouting priority -500; iifname eth0 drop; }
+                chain leaving { type filter hook postrouting priority 500; oifname eth0 drop; }; }'
+            kill -STOP $daemon; sleep 2; kill -CONT $daemon; nft delete table ip frozen""")
         time.sleep(4)
         equal(stage.errors(), set())
 
