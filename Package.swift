@@ -59,7 +59,7 @@ func dependency(_ name: String) -> Target.Dependency {
     return package.map { .product(name: name, package: $0) } ?? .target(name: name)
 }
 
-/// A library in `Sources/<name>`. It may also import what the targets that it uses import.
+/// A library may also import what the targets that it uses import.
 func library(
     _ name: String, uses names: [String], exclude: [String] = [], with extra: [SwiftSetting] = []
 ) -> Target {
@@ -74,15 +74,20 @@ func tests(_ name: String, uses names: [String], exclude: [String] = []) -> Targ
         swiftSettings: settings + [unoptimized], linkerSettings: [.unsafeFlags(["-use-ld=lld"])])
 }
 
-// docs/internals/architecture.md describes each target. A target uses only those above it.
-var targets: [Target] = [
-    .systemLibrary(name: "CMalloc"),
+/// Puts the targets into `Sources/<name>` and `Tests/<name>`.
+func layer(_ name: String, _ targets: [Target]) -> [Target] {
+    for target in targets where target.path == nil {
+        target.path = "\(target.isTest ? "Tests" : "Sources")/\(name)/\(target.name)"
+    }
+    return targets
+}
+
+// docs/internals/architecture.md describes the targets. Each uses only those above it.
+
+/// They decide, and do no I/O.
+let cores: [Target] = [
     .systemLibrary(name: "CSodium", pkgConfig: "libsodium"),
     .systemLibrary(name: "CZlib"),
-    .target(name: "CEmptyICUData"),
-    .target(name: "CDashboardPage", exclude: ["Page"]),
-
-    // Cores: they decide, and do no I/O.
     library("Base", uses: []),
     library("JSON", uses: ["Base"]),
     library("Patterns", uses: []),
@@ -102,12 +107,33 @@ var targets: [Target] = [
     library("ReplicatedStorage", uses: ["Objects"], with: [unoptimized]),
     library("BackupPlan", uses: ["ReplicatedStorage"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
-    library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services"]),
-    library(
-        "Simulator", uses: ["Daemon", "LogCompression", "ReplicatedStorage"],
-        with: [unwatchedAccesses]),
+    library("Daemon", uses: ["APIServer", "BackupPlan", "Control", "Kubelet", "Raft", "Services"]),
 
-    // Shells: they do the I/O.
+    tests("Base", uses: ["Base"]),
+    tests("JSON", uses: ["Base", "JSON"]),
+    tests("Patterns", uses: ["Patterns"]),
+    tests("Objects", uses: ["Objects"]),
+    tests("Expressions", uses: ["Expressions"]),
+    tests("Gossip", uses: ["Gossip"]),
+    tests("Raft", uses: ["Raft"]),
+    tests("Store", uses: ["Store"]),
+    tests("LogCompression", uses: ["LogCompression"]),
+    tests("APISchema", uses: ["APIResources"]),
+    tests("APIResources", uses: ["APIResources"], exclude: ["Fixtures"]),
+    tests("APIServer", uses: ["APIServer"], exclude: ["Fixtures"]),
+    tests("Control", uses: ["Control"]),
+    tests("Kubelet", uses: ["Kubelet"]),
+    tests("ReplicatedStorage", uses: ["ReplicatedStorage"]),
+    tests("BackupPlan", uses: ["BackupPlan"]),
+    tests("Services", uses: ["Services"]),
+    tests("Daemon", uses: ["AddOns", "Daemon"]),
+    tests("FieldName", uses: ["APIResources"]),
+]
+
+/// They do the I/O.
+let shells: [Target] = [
+    .systemLibrary(name: "CMalloc"),
+    .target(name: "CDashboardPage", exclude: ["Page"]),
     library("HostSystem", uses: ["Base", "Logging", "NIOConcurrencyHelpers", "NIOPosix"]),
     library("HostFacts", uses: ["HostSystem", "Kubelet"]),
     library("OutboundHTTP", uses: ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Objects"]),
@@ -139,39 +165,9 @@ var targets: [Target] = [
     library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
     library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),
 
-    library("Bench", uses: ["ClusterAdmin", "Simulator"]),
-    library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
-    .executableTarget(
-        name: "podmesh",
-        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "Dashboard", "NodeSetup"]
-            .map(dependency),
-        swiftSettings: settings + [unoptimized], linkerSettings: selfContained + stripped),
-    .executableTarget(
-        name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),
-        swiftSettings: settings),
-
     .target(
         name: "TestSupport", dependencies: [dependency("HostSystem")], path: "Tests/TestSupport",
         swiftSettings: settings + [unoptimized]),
-    tests("Base", uses: ["Base"]),
-    tests("JSON", uses: ["Base", "JSON"]),
-    tests("Patterns", uses: ["Patterns"]),
-    tests("Objects", uses: ["Objects"]),
-    tests("Expressions", uses: ["Expressions"]),
-    tests("Gossip", uses: ["Gossip"]),
-    tests("Raft", uses: ["Raft"]),
-    tests("Store", uses: ["Store"]),
-    tests("LogCompression", uses: ["LogCompression"]),
-    tests("APISchema", uses: ["APIResources"]),
-    tests("APIResources", uses: ["APIResources"], exclude: ["Fixtures"]),
-    tests("APIServer", uses: ["APIServer"], exclude: ["Fixtures"]),
-    tests("Control", uses: ["Control"]),
-    tests("Kubelet", uses: ["Kubelet"]),
-    tests("ReplicatedStorage", uses: ["ReplicatedStorage"]),
-    tests("BackupPlan", uses: ["BackupPlan"]),
-    tests("Services", uses: ["Services"]),
-    tests("Daemon", uses: ["AddOns", "Daemon"]),
-    tests("Simulator", uses: ["Simulator"]),
     tests("HostSystem", uses: ["HostSystem", "TestSupport"]),
     tests("HostFacts", uses: ["HostFacts", "TestSupport"]),
     tests("OutboundHTTP", uses: ["OutboundHTTP", "TestSupport"]),
@@ -188,9 +184,29 @@ var targets: [Target] = [
     tests("DaemonProcess", uses: ["DaemonProcess", "TestSupport"]),
     tests("NodeSetup", uses: ["NodeSetup"]),
     tests("Dashboard", uses: ["Dashboard"]),
+]
+
+let tools: [Target] = [
+    .target(name: "CEmptyICUData"),
+    library("Simulator", uses: ["Daemon", "LogCompression"], with: [unwatchedAccesses]),
+    library("Bench", uses: ["ClusterAdmin", "Simulator"]),
+    library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
+    .executableTarget(
+        name: "podmesh",
+        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "Dashboard", "NodeSetup"]
+            .map(dependency),
+        swiftSettings: settings + [unoptimized], linkerSettings: selfContained + stripped),
+    .executableTarget(
+        name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),
+        swiftSettings: settings),
+
+    tests("Simulator", uses: ["Simulator"]),
     tests("Bench", uses: ["Bench"]),
     tests("Fuzz", uses: ["Fuzz"]),
-    tests("FieldName", uses: ["APIResources"]),
+]
+
+var targets: [Target] = layer("Cores", cores) + layer("Shells", shells) + layer("Tools", tools)
+targets += [
     tests("Tidy", uses: []),
     tests("Journey", uses: [], exclude: ["Clients"]),
 ]
@@ -226,24 +242,38 @@ if !wanted.isEmpty {
     targets.removeAll { !needed.contains($0.name) }
 }
 
+let github: String = "https://github.com/"
 let package = Package(
     name: "podmesh",
     products: targets.filter { $0.type == .executable }
         .map { .executable(name: $0.name, targets: [$0.name]) },
     dependencies: [
-        .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-http2.git", from: "1.46.0"),
-        .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
-        .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.1"),
-        .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.2"),
-        .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-log.git", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-protobuf.git", from: "1.39.0"),
-        .package(url: "https://github.com/grpc/grpc-swift-2.git", from: "2.4.3"),
-        .package(url: "https://github.com/grpc/grpc-swift-nio-transport.git", from: "2.9.2"),
-        .package(url: "https://github.com/grpc/grpc-swift-protobuf.git", from: "2.4.1"),
-        .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.2"),
-        .package(url: "https://github.com/LebJe/TOMLKit.git", from: "0.6.0"),
+        .package(url: github + "apple/swift-nio.git", exact: "2.101.2"),
+        .package(url: github + "apple/swift-nio-http2.git", exact: "1.46.0"),
+        .package(url: github + "apple/swift-nio-ssl.git", exact: "2.37.6"),
+        .package(url: github + "apple/swift-certificates.git", exact: "1.21.1"),
+        .package(url: github + "apple/swift-crypto.git", exact: "4.5.2"),
+        .package(url: github + "apple/swift-argument-parser.git", exact: "1.8.2"),
+        .package(url: github + "apple/swift-log.git", exact: "1.16.2"),
+        .package(url: github + "apple/swift-protobuf.git", exact: "1.39.0"),
+        .package(url: github + "grpc/grpc-swift-2.git", exact: "2.4.3"),
+        .package(url: github + "grpc/grpc-swift-nio-transport.git", exact: "2.9.2"),
+        .package(url: github + "grpc/grpc-swift-protobuf.git", exact: "2.4.1"),
+        .package(url: github + "jpsim/Yams.git", exact: "6.2.2"),
+        .package(url: github + "LebJe/TOMLKit.git", exact: "0.6.0"),
+        // Indirect, and named only so that one commit always builds the same binary.
+        .package(url: github + "apple/swift-algorithms.git", exact: "1.2.1"),
+        .package(url: github + "apple/swift-asn1.git", exact: "1.7.4"),
+        .package(url: github + "apple/swift-async-algorithms.git", exact: "1.1.4"),
+        .package(url: github + "apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: github + "apple/swift-collections.git", exact: "1.6.0"),
+        .package(url: github + "apple/swift-http-structured-headers.git", exact: "1.7.0"),
+        .package(url: github + "apple/swift-http-types.git", exact: "1.8.0"),
+        .package(url: github + "apple/swift-nio-extras.git", exact: "1.35.2"),
+        .package(url: github + "apple/swift-nio-transport-services.git", exact: "1.28.0"),
+        .package(url: github + "apple/swift-numerics.git", exact: "1.1.1"),
+        .package(url: github + "swift-server/swift-service-lifecycle.git", exact: "2.13.0"),
+        .package(url: github + "apple/swift-system.git", exact: "1.8.1"),
     ],
     targets: targets,
     swiftLanguageModes: [.v6])

@@ -7,14 +7,14 @@ import Testing
 
     init() throws {
         let targets = """
-            var targets: [Target] = [
-                library("Low", uses: []), library("Middle", uses: ["Low"]),
-                .executableTarget(
-                    name: "podmesh", dependencies: [dependency("Middle")], swiftSettings: []),
-            ]
+            var targets: [Target] = layer(
+                "Cores", [library("Low", uses: []), library("Middle", uses: ["Low"])])
+            let program: Target = .executableTarget(
+                name: "podmesh", dependencies: [dependency("Middle")], swiftSettings: [])
+            targets += layer("Tools", [program])
             """
         let manifest = try #require(Repository.file("Package.swift")).text
-            .replacing(/(?s)var targets: \[Target\] = \[.*?\n\]/, with: targets)
+            .replacing(/(?s)var targets: \[Target\] =.*?\n\]/, with: targets)
             .replacing(/\n *\.package\(.*/, with: "")
         try write(manifest, to: "Package.swift")
         try write("", to: ".ci/lint-exempt")
@@ -22,9 +22,9 @@ import Testing
         // Its own interface stays the same, though its size does not.
         try write(
             "import Low\npublic struct Outer { let inner = Inner(); public let last = 7 }",
-            to: "Sources/Middle/Outer.swift")
+            to: "Sources/Cores/Middle/Outer.swift")
         try write(
-            "import Middle\nprint(MemoryLayout<Outer>.size)", to: "Sources/podmesh/main.swift")
+            "import Middle\nprint(MemoryLayout<Outer>.size)", to: "Sources/Tools/podmesh/main.swift")
     }
 
     deinit { try? FileManager.default.removeItem(at: home) }
@@ -39,7 +39,7 @@ import Testing
     private func declare(fields: Int) throws {
         let members = (1...fields).map { "let field\($0) = 0" }.joined(separator: "; ")
         try write(
-            "public struct Inner { \(members); public init() {} }", to: "Sources/Low/Inner.swift")
+            "public struct Inner { \(members); public init() {} }", to: "Sources/Cores/Low/Inner.swift")
     }
 
     /// Runs shell commands in the checkout, where `size FLAVOR` builds the program and runs it.
@@ -78,13 +78,13 @@ import Testing
     @Test func `objects are reused until the manifest changes or a build is interrupted`() throws {
         let first = try run("size release >&2; objects")
         // A new clone has new files with the old content.
-        #expect(try run("touch Sources/*/*; size release >&2; objects") == first)
+        #expect(try run("touch Sources/*/*/*; size release >&2; objects") == first)
         let second = try run("echo >>Package.swift; size release >&2; objects")
         #expect(second != first && !second.isEmpty)
         let damage = """
             touch "$cache/building"; sleep 0.1; truncate --size 0 "$products"/ModuleCache/*/*.pcm
             """
-        #expect(try run("\(damage); echo >>Sources/podmesh/main.swift; size release") == "16")
+        #expect(try run("\(damage); echo >>Sources/Tools/podmesh/main.swift; size release") == "16")
         #expect(
             try run("echo old >$mirror/.build/recipe; remove_stale_products; ls $mirror/.build")
                 == "recipe")

@@ -46,7 +46,7 @@ import Testing
 
     /// libsodium draws keys and nonces here; they are of no account to any decision.
     private static func isExempt(_ file: Repository.File) -> Bool {
-        file.path.hasPrefix("Sources/Gossip/Sealing/")
+        file.path.hasPrefix("Sources/Cores/Gossip/Sealing/")
     }
 
     @Test("cores stay pure", arguments: bans.indices)

@@ -104,7 +104,7 @@ import Testing
 
     @Test func `only the sealing of datagrams speaks to libsodium`() {
         for file in Repository.sources where file.text.contains("import CSodium") {
-            #expect(file.path.hasPrefix("Sources/Gossip/Sealing/"), "\(file.path)")
+            #expect(file.path.hasPrefix("Sources/Cores/Gossip/Sealing/"), "\(file.path)")
         }
     }
 

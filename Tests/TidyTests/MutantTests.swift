@@ -40,6 +40,6 @@ import Testing
     func `the tests that are to catch it are there`(_ index: Int) throws {
         let mutant = Self.mutants[index]
         let target = try #require(mutant["test"].split(separator: ".").first)
-        #expect(Repository.tests.contains { $0.path.hasPrefix("Tests/\(target)/") }, "\(mutant)")
+        #expect(Repository.tests.contains { $0.path.contains("/\(target)/") }, "\(mutant)")
     }
 }

@@ -11,7 +11,7 @@ enum Repository {
         var name: String { String(path.split(separator: "/").last ?? "") }
         var isGenerated: Bool { path.contains("/Generated/") }
         /// The room under `Sources/` that holds the file.
-        var room: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
+        var room: String { path.split(separator: "/").dropFirst(2).first.map(String.init) ?? "" }
     }
 
     /// This file is `Tests/TidyTests/Repository.swift`; a link to its folder is followed.

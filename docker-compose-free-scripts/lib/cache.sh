@@ -36,7 +36,7 @@ remove_stale_products() {
         rm -f "$products.yaml"
     fi
     ! cmp --silent "$root/Package.swift" "$mirror/Package.swift" || return 0
-    for target in "$mirror"/Sources/* "$mirror"/Tests/*; do
+    for target in "$mirror"/Sources/*/* "$mirror"/Tests/* "$mirror"/Tests/*/*Tests; do
         module=$(basename "$target" | tr - _)
         rm -rf "$products/$module.build" "$products/Modules/$module".*
     done
@@ -50,5 +50,6 @@ synchronize() {
         --ignore-missing-args --exclude __pycache__ Package.swift README.md Sources Tests .ci docs \
         cluster-configs docker-compose-free-scripts "$mirror") >"$cache/copied" ||
         fail "cannot copy the sources to $mirror; setup installs rsync"
-    sed -En 's,^(deleting )?(Sources|Tests)/([^/]+)/.*\.swift$,\3,p' "$cache/copied"
+    sed -En 's,/(Cores|Shells|Tools)/,/,
+        s,^(deleting )?(Sources|Tests)/([^/]+)/.*\.swift$,\3,p' "$cache/copied"
 }

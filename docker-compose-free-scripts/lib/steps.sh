@@ -13,7 +13,7 @@ filtered_targets() {
             # An alternative outside of parentheses may be in any target.
             target=$(printf '%s\n' "$2" | sed -En ':a; s/\([^()]*\)//; ta
                 s,^\^?(\w+Tests)((\\?\.|/)[^|]*)?$,\1,p')
-            [ -n "$target" ] && [ -d "$root/Tests/$target" ] || return 0
+            [ -n "$(find "$root/Tests" -maxdepth 2 -name "$target")" ] || return 0
             found="$found $target"
             [ "$target" != JourneyTests ] || found="$found podmesh"
         fi

@@ -5,7 +5,7 @@ import Testing
 
 struct FuzzTests {
     private static let corpora = URL(fileURLWithPath: #filePath)
-        .deletingLastPathComponent().deletingLastPathComponent()
+        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         .appendingPathComponent("Corpora")
 
     @Test(arguments: FuzzDecoder.all.map(\.name))

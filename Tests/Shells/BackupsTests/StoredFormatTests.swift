@@ -33,7 +33,7 @@ import Testing
     func unpack(_ version: String) throws -> TestFolder {
         let folder = try TestFolder()
         let archive = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../Formats/\(version).tar.gz").standardizedFileURL.path
+            .appending(path: "../../Formats/\(version).tar.gz").standardizedFileURL.path
         try SystemCommand.run("tar", ["-xzf", archive, "-C", folder.path])
         return folder
     }

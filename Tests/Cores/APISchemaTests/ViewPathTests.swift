@@ -5,13 +5,13 @@ import JSON
 import Objects
 import Testing
 
-/// The typed views of `Sources/Objects` read documents by field name; this test reads the names
+/// The typed views of `Sources/Cores/Objects` read documents by field name; this test reads the names
 /// from the sources and finds each in the declarations.
 @Suite struct ViewPathTests {
     private static let sources = URL(fileURLWithPath: #filePath)
-        .deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent()
-        .appendingPathComponent("Sources/Objects").resolvingSymlinksInPath()
+        .deletingLastPathComponent().deletingLastPathComponent()
+        .appendingPathComponent("Sources/Cores/Objects").resolvingSymlinksInPath()
 
     /// The schema at a path of a resource; `*` stands for a list's element.
     private static func schema(_ resource: Resource, _ path: [String]) -> Schema? {

@@ -130,7 +130,7 @@ struct ConfigurationTests {
 
     @Test func everyConfigurationOfTheRepositoryIsAccepted() throws {
         let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .appendingPathComponent("../../cluster-configs").standardizedFileURL
+            .appendingPathComponent("../../../cluster-configs").standardizedFileURL
         let files = try FileManager.default.contentsOfDirectory(atPath: folder.path)
             .filter { $0.hasSuffix(".yaml") }
         #expect(files.count == 8)

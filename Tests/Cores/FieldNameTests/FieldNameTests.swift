@@ -77,7 +77,7 @@ import Testing
 
     @Test func `every key in controllers, the kubelet and typed views is a schema field`() throws {
         let sources = URL(filePath: #filePath).resolvingSymlinksInPath()
-            .appending(path: "../../../Sources").standardized.path(percentEncoded: false)
+            .appending(path: "../../../../Sources/Cores").standardized.path(percentEncoded: false)
         let paths = try ["Control", "Kubelet", "Objects"].flatMap { target in
             try FileManager.default.subpathsOfDirectory(atPath: "\(sources)/\(target)")
                 .filter { $0.hasSuffix(".swift") }.sorted().map { "\(target)/\($0)" }
@@ -97,7 +97,7 @@ import Testing
                     unused.remove(entry)
                 } else {
                     let fault = "\"\(use.key)\" is not a field of \(use.parent ?? "any schema")"
-                    Issue.record("Sources/\(path):\(use.line): \(fault)")
+                    Issue.record("Sources/Cores/\(path):\(use.line): \(fault)")
                 }
             }
         }

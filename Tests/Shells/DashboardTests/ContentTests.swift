@@ -7,7 +7,7 @@ import Testing
 @Suite struct ContentTests {
     @Test func `every file of the page is embedded as it is`() throws {
         let directory: URL = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../Sources/CDashboardPage/Page")
+            .appending(path: "../../../Sources/Shells/CDashboardPage/Page")
         let names: [String] = try FileManager.default.contentsOfDirectory(atPath: directory.path)
         #expect(names.contains("index.html"))
         for name in names {

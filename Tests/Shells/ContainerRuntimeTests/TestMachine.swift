@@ -26,7 +26,7 @@ final class TestMachine: Sendable {
         let folder = "/tmp/podmesh-test-\(process)"
         let checkout = ProcessInfo.processInfo.environment["PODMESH_ROOT"].map { URL(filePath: $0) }
             ?? URL(filePath: #filePath).deletingLastPathComponent()
-            .deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         self.address = address
         self.folder = folder
         keeper = Process()
