@@ -39,8 +39,7 @@ package final class DataDirectory {
                         + " dataDirectory, or move this one away if its data is not needed.")
             }
         } else {
-            try Folder.replace(
-                "cluster-id", in: path, with: [Array("\(clusterID)\n".utf8)], calls: DiskCalls())
+            try Folder.replace("cluster-id", in: path, with: [Array("\(clusterID)\n".utf8)])
         }
         return DataDirectory(path: path, lock: lock)
     }

@@ -143,7 +143,6 @@ package final class SnapshotFile {
 
     /// Makes what was received and checked the newest snapshot.
     package func installIncoming() throws(ShellError) {
-        try Folder.rename(incomingPath, to: path, calls: calls)
-        try Folder.sync(directory, calls: calls)
+        try Folder.commit(incomingPath, to: path, in: directory, calls: calls)
     }
 }

@@ -39,8 +39,7 @@ package struct ViewFile: Sendable {
                     creating: "\(path).tmp", .recipients(recipients))
                 try writer.write(bytes)
                 try writer.finish()
-                try Folder.rename("\(path).tmp", to: path, calls: DiskCalls())
-                try Folder.syncName(of: path)
+                try Folder.commit("\(path).tmp", to: path)
                 completion(.success(bytes.count))
             } catch {
                 completion(.failure(error))

@@ -166,8 +166,7 @@ package final class WriteAheadLog {
             size += frame.count
         }
         try file.sync()
-        try Folder.rename("\(path).tmp", to: path, calls: calls)
-        try Folder.sync(directory, calls: calls)
+        try Folder.commit("\(path).tmp", to: path, in: directory, calls: calls)
         return (segment, file, size)
     }
 

@@ -304,8 +304,7 @@ package final class MachineNetwork: Sendable {
                     withIntermediateDirectories: true)
                 try Folder.replace(
                     URL(fileURLWithPath: path).lastPathComponent,
-                    in: configuration.cniConfigurationDirectory, with: [Array(text.utf8)],
-                    calls: DiskCalls())
+                    in: configuration.cniConfigurationDirectory, with: [Array(text.utf8)])
                 completion(.success(()))
             } catch {
                 completion(

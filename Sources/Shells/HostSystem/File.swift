@@ -198,7 +198,7 @@ package enum Folder {
     /// Writes a whole file so that a crash leaves the old one or the new one: to the side, synced,
     /// renamed, and the folder synced.
     package static func replace(
-        _ name: String, in folder: String, with parts: [[UInt8]], calls: DiskCalls
+        _ name: String, in folder: String, with parts: [[UInt8]], calls: DiskCalls = DiskCalls()
     ) throws(ShellError) {
         let path = "\(folder)/\(name)"
         let side = "\(path).tmp"
@@ -207,8 +207,7 @@ package enum Folder {
             for part in parts { try file.write(part) }
             try file.sync()
         }
-        try rename(side, to: path, calls: calls)
-        try sync(folder, calls: calls)
+        try commit(side, to: path, in: folder, calls: calls)
     }
 }
 

@@ -14,8 +14,19 @@ extension Folder {
 
     /// Makes it durable that the path was created, renamed or removed.
     package static func syncName(of path: String) throws(ShellError) {
-        let parent: String = path.lastByteIndex(of: "/").map { "\(path[..<$0])/" } ?? "."
-        try sync(parent, calls: DiskCalls())
+        try sync(parent(of: path), calls: DiskCalls())
+    }
+
+    /// Renames a synced file and syncs its directory, so a crash leaves the old file or the new.
+    package static func commit(
+        _ draft: String, to path: String, in folder: String? = nil, calls: DiskCalls = DiskCalls()
+    ) throws(ShellError) {
+        try rename(draft, to: path, calls: calls)
+        try sync(folder ?? parent(of: path), calls: calls)
+    }
+
+    private static func parent(of path: String) -> String {
+        path.lastByteIndex(of: "/").map { "\(path[..<$0])/" } ?? "."
     }
 
     /// Makes everything on the path's file system durable, for files that other programs wrote.

@@ -167,8 +167,7 @@ package struct NodeUp: Sendable {
         let directory: String = url.deletingLastPathComponent().path
         try FileManager.default.createDirectory(
             atPath: directory, withIntermediateDirectories: true)
-        try Folder.replace(
-            url.lastPathComponent, in: directory, with: [Array(text.utf8)], calls: DiskCalls())
+        try Folder.replace(url.lastPathComponent, in: directory, with: [Array(text.utf8)])
         try Folder.syncName(of: directory)
     }
 

@@ -23,7 +23,7 @@ package struct LocalVolumeDirectories: Sendable {
         guard !directories.contains(directory) else { return directories }
         directories.append(directory)
         let lines: [[UInt8]] = directories.map { Array("\($0)\n".utf8) }
-        try Folder.replace(Self.fileName, in: dataDirectory, with: lines, calls: DiskCalls())
+        try Folder.replace(Self.fileName, in: dataDirectory, with: lines)
         return directories
     }
 

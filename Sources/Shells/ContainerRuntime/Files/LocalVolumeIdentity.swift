@@ -60,7 +60,6 @@ package struct LocalVolumeIdentity: Sendable {
     }
 
     private func write(_ text: String, as note: Note) throws {
-        try Folder.replace(
-            ".\(name).\(note.rawValue)", in: parent, with: [Array(text.utf8)], calls: DiskCalls())
+        try Folder.replace(".\(name).\(note.rawValue)", in: parent, with: [Array(text.utf8)])
     }
 }

@@ -143,7 +143,7 @@ package final class DurableImages: Sendable {
         let bytes: [UInt8] = ([bootID] + stamps.sorted()).flatMap { "\($0)\n".utf8 }
         do {
             try await onThreadOfItsOwn { [directory] in
-                try Folder.replace(Self.fileName, in: directory, with: [bytes], calls: DiskCalls())
+                try Folder.replace(Self.fileName, in: directory, with: [bytes])
             }
         } catch {
             logger.warning("cannot record the synced image layers: \(error)")

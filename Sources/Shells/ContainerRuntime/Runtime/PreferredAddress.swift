@@ -26,9 +26,7 @@ actor PreferredAddress {
             let network: String = "\(Self.directory)/podmesh"
             let previous: IPv4Address = IPv4Address(number: address.number &- 1)
             try PodFiles.makeDirectories(network, mode: 0o755)
-            try Folder.replace(
-                "last_reserved_ip.0", in: network, with: [Array("\(previous)".utf8)],
-                calls: DiskCalls())
+            try Folder.replace("last_reserved_ip.0", in: network, with: [Array("\(previous)".utf8)])
         }
         return try await runtime.runSandbox(sandbox, options)
     }

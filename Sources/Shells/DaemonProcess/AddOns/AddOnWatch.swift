@@ -82,7 +82,7 @@ struct AddOnWatch {
         guard keys != publishedKeys else { return }
         let saved: Void? = try? await onBlockingThread { [identityPath] in
             let lines: [[UInt8]] = keys.sorted().map { Array("\($0)\n".utf8) }
-            try Folder.replace(Self.keysName, in: identityPath, with: lines, calls: DiskCalls())
+            try Folder.replace(Self.keysName, in: identityPath, with: lines)
         }
         if saved != nil { publishedKeys = keys }
     }
