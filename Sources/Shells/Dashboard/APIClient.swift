@@ -102,22 +102,16 @@ final class APIClient: Sendable {
 
     private func connect(to server: ServerAddress) async throws -> any Channel {
         // After a virtual IP has moved, only a keepalive draws the reset that ends a silent watch.
-        try await ClientBootstrap(group: NIOSingletons.posixEventLoopGroup)
-            .connectTimeout(.seconds(5))
-            .channelOption(.autoRead, value: false)
-            .channelOption(.socketOption(.so_keepalive), value: 1)
-            .channelOption(.tcpOption(NIOBSDSocket.Option(rawValue: TCP_KEEPIDLE)), value: 1)
-            .channelOption(.tcpOption(NIOBSDSocket.Option(rawValue: TCP_KEEPINTVL)), value: 1)
-            .channelInitializer { [self] channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try register(channel, to: server)
-                    try channel.pipeline.syncOperations.addHandler(
-                        NIOSSLClientHandler(
-                            context: configuration.tls, serverHostname: name(of: server)))
-                    try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                }
-            }
-            .connect(host: server.host, port: Int(server.port)).get()
+        try await ClientBootstrap(timeout: .seconds(5)) { [self] channel in
+            try register(channel, to: server)
+            try channel.addTLSClient(configuration.tls, serverName: name(of: server))
+            try channel.addHTTPClient()
+        }
+        .channelOption(.autoRead, value: false)
+        .channelOption(.socketOption(.so_keepalive), value: 1)
+        .channelOption(.tcpOption(NIOBSDSocket.Option(rawValue: TCP_KEEPIDLE)), value: 1)
+        .channelOption(.tcpOption(NIOBSDSocket.Option(rawValue: TCP_KEEPINTVL)), value: 1)
+        .connect(host: server.host, port: Int(server.port)).get()
     }
 
     /// Before it connects, so that ``use(_:)`` also ends an attempt on a dead node.

@@ -1,7 +1,7 @@
 import Glibc
 package import NIOCore
 package import NIOHTTP1
-import NIOPosix
+package import NIOPosix
 package import NIOSSL
 
 /// A client for one request and its complete answer: what the command line and a newcomer need.
@@ -128,23 +128,17 @@ package struct HTTPClient: Sendable {
     }
 
     private func connect(by deadline: NIODeadline) async throws -> any Channel {
-        let bootstrap = ClientBootstrap(group: NIOSingletons.posixEventLoopGroup)
-            .connectTimeout(deadline - .now())
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    if case .tls(_, _, let context, let serverName) = target {
-                        try pipeline.addHandler(
-                            verify.map {
-                                try NIOSSLClientHandler(
-                                    context: context, serverHostname: serverName,
-                                    customVerificationCallback: $0)
-                            } ?? NIOSSLClientHandler(context: context, serverHostname: serverName))
-                    }
-                    try pipeline.addHTTPClientHandlers()
-                    try pipeline.addHandler(ResponseCollector())
-                }
+        let bootstrap: ClientBootstrap = ClientBootstrap(timeout: deadline - .now()) { channel in
+            if case .tls(_, _, let context, let serverName) = target {
+                try channel.pipeline.syncOperations.addHandler(
+                    verify.map {
+                        try NIOSSLClientHandler(
+                            context: context, serverHostname: serverName,
+                            customVerificationCallback: $0)
+                    } ?? NIOSSLClientHandler(context: context, serverHostname: serverName))
             }
+            try channel.addHTTPClient(ResponseCollector())
+        }
         switch target {
         case .socket(let path):
             return try await bootstrap.connect(unixDomainSocketPath: path).get()
@@ -154,7 +148,31 @@ package struct HTTPClient: Sendable {
     }
 }
 
+extension ClientBootstrap {
+    /// `configure` runs on the event loop of each channel, before it connects.
+    package convenience init(
+        on group: any EventLoopGroup = NIOSingletons.posixEventLoopGroup,
+        timeout: TimeAmount = .seconds(10),
+        configure: @escaping @Sendable (any Channel) throws -> Void
+    ) {
+        self.init(group: group)
+        _ = connectTimeout(timeout).channelInitializer { channel in
+            channel.eventLoop.makeCompletedFuture { try configure(channel) }
+        }
+    }
+}
+
 extension Channel {
+    package func addTLSClient(_ context: NIOSSLContext, serverName: String? = nil) throws {
+        try pipeline.syncOperations.addHandler(
+            NIOSSLClientHandler(context: context, serverHostname: serverName))
+    }
+
+    package func addHTTPClient(_ receivers: any ChannelHandler...) throws {
+        try pipeline.syncOperations.addHTTPClientHandlers()
+        try pipeline.syncOperations.addHandlers(receivers)
+    }
+
     /// Sends a request through the handlers of a client.
     package func send(_ head: HTTPRequestHead, _ body: [UInt8] = []) {
         write(HTTPClientRequestPart.head(head), promise: nil)

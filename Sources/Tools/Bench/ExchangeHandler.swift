@@ -1,11 +1,11 @@
 import JSON
 import NIOCore
 import NIOHTTP1
+import OutboundHTTP
 
 /// Sends requests over one connection, each when the one before is answered.
 final class ExchangeHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
-    typealias OutboundOut = HTTPClientRequestPart
 
     struct Request: Sendable {
         var method: HTTPMethod
@@ -63,12 +63,7 @@ final class ExchangeHandler: ChannelInboundHandler {
         head.headers.add(name: "accept", value: "application/json")
         head.headers.add(name: "content-type", value: "application/json")
         head.headers.add(name: "content-length", value: String(request.body.count))
-        context.write(wrapOutboundOut(.head(head)), promise: nil)
-        if !request.body.isEmpty {
-            let buffer = context.channel.allocator.buffer(bytes: request.body)
-            context.write(wrapOutboundOut(.body(.byteBuffer(buffer))), promise: nil)
-        }
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+        context.channel.send(head, request.body)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -2,7 +2,7 @@ import JSON
 import NIOCore
 import NIOHTTP1
 import NIOPosix
-import NIOSSL
+import OutboundHTTP
 
 /// Asks the Kubernetes API for Pods over connections that stay open, as clients do.
 enum PodConnection {
@@ -120,16 +120,9 @@ enum PodConnection {
         _ settings: Settings, _ handler: @autoclosure @escaping @Sendable () -> ExchangeHandler
     ) async throws -> any Channel {
         let context = try settings.identity.makeTLS()
-        return try await ClientBootstrap(group: NIOSingletons.posixEventLoopGroup)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    try pipeline.addHandler(
-                        NIOSSLClientHandler(context: context, serverHostname: nil))
-                    try pipeline.addHTTPClientHandlers()
-                    try pipeline.addHandler(handler())
-                }
-            }
-            .connect(host: settings.host, port: settings.port).get()
+        return try await ClientBootstrap { channel in
+            try channel.addTLSClient(context)
+            try channel.addHTTPClient(handler())
+        }.connect(host: settings.host, port: settings.port).get()
     }
 }

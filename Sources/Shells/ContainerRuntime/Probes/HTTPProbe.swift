@@ -44,27 +44,18 @@ package enum HTTPProbe {
     ) async throws -> HTTPAnswerReader.Answer {
         let group = NIOSingletons.posixEventLoopGroup
         let promise = group.any().makePromise(of: HTTPAnswerReader.Answer.self)
-        let isTLS = action.scheme == "https"
         let channel: any Channel
         do {
-            channel = try await ClientBootstrap(group: group)
-                .connectTimeout(max(.milliseconds(1), deadline - .now()))
-                .channelInitializer { channel in
-                    channel.eventLoop.makeCompletedFuture {
-                        let pipeline = channel.pipeline.syncOperations
-                        if isTLS {
-                            // Probes do not verify certificates.
-                            let context = try NIOSSLContext(configuration: .trustingAnybody)
-                            try pipeline.addHandler(
-                                NIOSSLClientHandler(context: context, serverHostname: nil))
-                        }
-                        try pipeline.addHandler(HTTPRequestEncoder())
-                        try pipeline.addHandler(NIOHTTPRequestHeadersValidator())
-                        try pipeline.addHandler(
-                            ProbeAnswerCollector(promise: promise, bytesMax: bytesMax))
-                    }
+            let timeout: TimeAmount = max(.milliseconds(1), deadline - .now())
+            channel = try await ClientBootstrap(timeout: timeout) { channel in
+                // Probes do not verify certificates.
+                if action.scheme == "https" {
+                    try channel.addTLSClient(NIOSSLContext(configuration: .trustingAnybody))
                 }
-                .connect(host: action.host, port: Int(action.port)).get()
+                try channel.pipeline.syncOperations.addHandlers(
+                    HTTPRequestEncoder(), NIOHTTPRequestHeadersValidator(),
+                    ProbeAnswerCollector(promise: promise, bytesMax: bytesMax))
+            }.connect(host: action.host, port: Int(action.port)).get()
         } catch {
             promise.fail(error)
             let reason = reason(error)

@@ -45,31 +45,20 @@ package struct HTTPProxy: Sendable {
             eventLoop: exchange.channel.eventLoop)
         handler.value.mayRedirect = proxied.extensionServer == nil
         handler.value.mustUpgrade = head.headers.contains(name: "upgrade")
-        ClientBootstrap(group: exchange.channel.eventLoop)
-            .connectTimeout(Self.connectTimeout)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    if isTLS { try pipeline.addHandler(try securityHandler()) }
-                    try handler.value.add(to: channel, for: head)
-                }
+        ClientBootstrap(on: exchange.channel.eventLoop, timeout: Self.connectTimeout) { channel in
+            if isTLS, let server = proxied.extensionServer?.server {
+                try channel.addTLSClient(frontProxy.context(for: server), serverName: server.name)
+            } else if isTLS {
+                // The servers behind are nobody's we could know; Kubernetes trusts all.
+                try channel.addTLSClient(NIOSSLContext(configuration: .trustingAnybody))
             }
-            .connect(host: host, port: port).whenComplete { result in
-                switch result {
-                case .success(let upstream): exchange.pass(head, request.body, to: upstream)
-                case .failure(let error): handler.value.refuse(describing: error)
-                }
+            try handler.value.add(to: channel, for: head)
+        }.connect(host: host, port: port).whenComplete { result in
+            switch result {
+            case .success(let upstream): exchange.pass(head, request.body, to: upstream)
+            case .failure(let error): handler.value.refuse(describing: error)
             }
-    }
-
-    private func securityHandler() throws -> NIOSSLClientHandler {
-        if let server = proxied.extensionServer?.server {
-            return try NIOSSLClientHandler(
-                context: try frontProxy.context(for: server), serverHostname: server.name)
         }
-        // The servers behind are nobody's we could know; Kubernetes trusts all.
-        return try NIOSSLClientHandler(
-            context: try NIOSSLContext(configuration: .trustingAnybody), serverHostname: nil)
     }
 
     /// The request as the server gets it (`k8s.io/apimachinery/pkg/util/proxy`).

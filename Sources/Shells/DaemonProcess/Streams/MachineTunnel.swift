@@ -30,34 +30,20 @@ struct MachineTunnel {
                 StatusError(.badRequest, "the user name is not a valid header value"))
         }
         let (head, body) = (Self.head(of: client, forWorker: node.isWorker), client.request.body)
-        connect(to: node, exchange) { channel in
+        ClientBootstrap(on: exchange.channel.eventLoop, timeout: Self.connectTimeout) {
+            [trust] channel in
+            try trust.secure(channel, to: node.name, admitsWorker: node.isWorker)
             let handler: ProxiedAnswerHandler = ProxiedAnswerHandler(
                 exchange: exchange, host: host, target: host, prefix: "",
                 isHead: head.method == .HEAD)
             handler.mayRedirect = !node.isWorker
             try handler.add(to: channel, for: head)
-        }.whenComplete { result in
+        }.connect(host: host, port: Int(node.port)).whenComplete { result in
             switch result {
             case .success(let upstream): exchange.pass(head, body, to: upstream)
             case .failure(let error): exchange.respond(Self.unreachable(machine, error))
             }
         }
-    }
-
-    private func connect(
-        to node: MachineContact, _ exchange: HTTPExchange,
-        _ configure: @escaping @Sendable (any Channel) throws -> Void
-    ) -> EventLoopFuture<any Channel> {
-        let trust = trust
-        return ClientBootstrap(group: exchange.channel.eventLoop)
-            .connectTimeout(Self.connectTimeout)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try trust.secure(channel, to: node.name, admitsWorker: node.isWorker)
-                    try configure(channel)
-                }
-            }
-            .connect(host: node.host, port: Int(node.port))
     }
 
     private static func unreachable(_ machine: MachineName, _ error: any Error) -> APIResponse {

@@ -46,8 +46,7 @@ final class ProxiedAnswerHandler: ChannelDuplexHandler {
         if request.headers.contains(name: "upgrade"), !exchange.isStream {
             try pipeline.addHandler(UpgradeGate(exchange) { self.state = .done })
         }
-        try pipeline.addHTTPClientHandlers()
-        try pipeline.addHandler(self)
+        try upstream.addHTTPClient(self)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -4,6 +4,7 @@ import HostSystem
 import NIOCore
 import NIOPosix
 import NIOSSL
+import OutboundHTTP
 
 /// Keeps a server busy with a fixed number of operations at a time, and measures each. It runs in
 /// a process of its own, on one thread, and does as little as it can: what it uses of the
@@ -70,18 +71,10 @@ extension LoadSettings {
         on loop: any EventLoop, tls: NIOSSLContext?,
         handler: @escaping @Sendable () -> any ChannelHandler
     ) async throws -> any Channel {
-        try await ClientBootstrap(group: loop)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    if let tls {
-                        try pipeline.addHandler(
-                            NIOSSLClientHandler(context: tls, serverHostname: nil))
-                    }
-                    try pipeline.addHandler(handler())
-                }
-            }
-            .connect(host: host, port: port).get()
+        try await ClientBootstrap(on: loop) { channel in
+            if let tls { try channel.addTLSClient(tls) }
+            try channel.pipeline.syncOperations.addHandler(handler())
+        }.connect(host: host, port: port).get()
     }
 }
 
