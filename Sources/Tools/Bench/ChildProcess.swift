@@ -13,19 +13,7 @@ package final class ChildProcess: Sendable {
         _ program: String, _ arguments: [String], log: String? = nil
     ) throws(BenchError) {
         Cleanup.install()
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: program)
-        process.arguments = arguments
-        process.standardInput = FileHandle.nullDevice
-        let output = try Self.output(log)
-        process.standardOutput = output
-        process.standardError = output
-        do {
-            try process.run()
-        } catch {
-            throw BenchError("\(program) cannot be started: \(error)")
-        }
-        self.process = process
+        process = try Self.start(program, arguments, output: Self.output(log))
         identifier = process.processIdentifier
         let identifier = identifier
         Cleanup.add(.process(identifier)) { _ = kill(identifier, SIGKILL) }
@@ -106,16 +94,13 @@ package final class ChildProcess: Sendable {
         return handle
     }
 
-    /// Runs a program to its end and returns its output; throws what it complained.
-    @discardableResult
-    package static func run(
-        _ program: String, _ arguments: [String]
-    ) throws(BenchError) -> String {
-        let process = Process()
+    private static func start(
+        _ program: String, _ arguments: [String], output: Any
+    ) throws(BenchError) -> Process {
+        let process: Process = Process()
         process.executableURL = URL(fileURLWithPath: program)
         process.arguments = arguments
         process.standardInput = FileHandle.nullDevice
-        let output = Pipe()
         process.standardOutput = output
         process.standardError = output
         do {
@@ -123,6 +108,16 @@ package final class ChildProcess: Sendable {
         } catch {
             throw BenchError("\(program) cannot be started: \(error)")
         }
+        return process
+    }
+
+    /// Runs a program to its end and returns its output; throws what it complained.
+    @discardableResult
+    package static func run(
+        _ program: String, _ arguments: [String]
+    ) throws(BenchError) -> String {
+        let output: Pipe = Pipe()
+        let process: Process = try start(program, arguments, output: output)
         let data = output.fileHandleForReading.readDataToEndOfFile()
         process.waitUntilExit()
         let text = String(decoding: data, as: UTF8.self)
