@@ -30,7 +30,8 @@ extension Cluster {
         try await onHost(
             """
             scripts=$PWD/docker-compose-free-scripts
-            . "$scripts/lib/common.sh"; . "$scripts/lib/oci.sh"; . "$scripts/lib/images.sh"
+            . "$scripts/lib/common.sh"; . "$scripts/lib/images/oci.sh"
+            . "$scripts/lib/images/images.sh"
             images='\(folder)/work'
             make_busybox \(megabytes)
             registry push "$images/busybox.tar" \(name)

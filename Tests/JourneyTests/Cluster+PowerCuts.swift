@@ -36,7 +36,7 @@ extension Cluster {
     func pushDerivedImage(_ name: String) async throws {
         try await onHost(
             """
-            . docker-compose-free-scripts/lib/oci.sh
+            . docker-compose-free-scripts/lib/images/oci.sh
             cd "$(mktemp -d -p '\(folder)/work')"
             tar -xf ../busybox.tar
             base=$(ls -S blobs/sha256 | head -n 1) type=application/vnd.oci.image

@@ -19,7 +19,9 @@ extension JourneyTests {
                 """
                 rm -rf \(work); mkdir \(work)
                 scripts=$PWD/docker-compose-free-scripts
-                for part in common cache seaweed; do . "$scripts/lib/$part.sh"; done
+                for part in common build/cache dependencies/seaweed; do
+                    . "$scripts/lib/$part.sh"
+                done
                 ! has_conda || { make_seaweed >&2; echo "$weed"; }
                 """
             ).trimmed

@@ -11,7 +11,7 @@ extension JourneyTests {
                 """
                 root='\(cluster.root)'
                 scripts=$root/docker-compose-free-scripts
-                . "$scripts/lib/lease-bench.sh"
+                . "$scripts/lib/bench/lease-bench.sh"
                 operator_manifests \(failover)
                 """)
             try await cluster.apply(manifests.output)

@@ -46,7 +46,7 @@ import Testing
     private func run(_ commands: String) throws -> String {
         let script = """
             scripts=$0
-            . "$scripts/lib/common.sh"; root=$PWD; . "$scripts/lib/build.sh"
+            . "$scripts/lib/common.sh"; root=$PWD; . "$scripts/lib/build/build.sh"
             size() { flavor=$1; build_program podmesh >&2; ".build/$1/podmesh"; }
             objects() { stat --format %y "$products"/Low.build/*.o; }
             \(commands)

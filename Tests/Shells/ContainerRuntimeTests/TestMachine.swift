@@ -32,7 +32,7 @@ final class TestMachine: Sendable {
         keeper = Process()
         keeper.executableURL = URL(filePath: "/bin/sh")
         keeper.arguments = [
-            checkout.appending(path: "docker-compose-free-scripts/lib/test-machine").path,
+            checkout.appending(path: "docker-compose-free-scripts/lib/machines/test-machine").path,
             checkout.path, folder, address,
         ]
         let output = Pipe()

@@ -2,7 +2,7 @@
 # Builds podmesh and its tests. Sourced after common.sh.
 
 # shellcheck source=/dev/null
-. "$scripts/lib/cache.sh"
+. "$scripts/lib/build/cache.sh"
 
 # "release", or "quick": that leaves out the optimizer for the targets that were edited since the
 # last release build, and for those that use them. cross.sh adds "arm64". Each has its directory in

@@ -36,7 +36,7 @@ use_system_containerd() {
     put "$2" "${images:?}/pause.tar" /var/lib/podmesh/images/pause.tar
     {
         sed "s/^BinaryName.*/&\nSystemdCgroup = $1/; /^disabled_plugins/,/^]/d" \
-            "$scripts/lib/containerd.toml"
+            "$scripts/lib/machines/containerd.toml"
         echo '[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]'
         echo "SystemdCgroup = $1"
     } | on "$2" 'cat >/etc/containerd/config.toml'

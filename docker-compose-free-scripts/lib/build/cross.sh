@@ -3,7 +3,7 @@
 # after common.sh and build.sh.
 
 # shellcheck source=/dev/null
-. "$scripts/lib/debian.sh"
+. "$scripts/lib/dependencies/debian.sh"
 
 toolchain=${PODMESH_TOOLCHAIN:-$cache/arm64/toolchain}
 sysroot=$toolchain/sysroot

@@ -47,7 +47,7 @@ make_containerd_folder() {
         mount -t tmpfs tmpfs /run
         mount --bind "$2/new" /var/lib
         mkdir /var/lib/containerd
-        containerd --config "$1/lib/containerd.toml" >"$2/containerd.log" 2>&1 &
+        containerd --config "$1/lib/machines/containerd.toml" >"$2/containerd.log" 2>&1 &
         until ctr --timeout 1s version >/dev/null 2>&1; do
             kill -0 $! 2>/dev/null || { tail -n 3 "$2/containerd.log" >&2; exit 1; }
             sleep 0.05

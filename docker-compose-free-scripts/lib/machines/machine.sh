@@ -31,7 +31,7 @@ power_on() {
     pid_of "$1" >/dev/null && return 0
     folder=$state/machines/$1
     rm -f "$folder/pid" "$folder/plugged"
-    cp "$scripts/lib/containerd.toml" "$folder/disk/etc/containerd/config.toml"
+    cp "$scripts/lib/machines/containerd.toml" "$folder/disk/etc/containerd/config.toml"
     is_installed "$1" || cp "$configs/$1.yaml" "$folder/disk/etc/podmesh/config.yaml"
     sync_loop_disk "$folder/disk"
     remove_cgroup "$1"
@@ -40,9 +40,9 @@ power_on() {
     # the number. The group has to be entered before the cgroup namespace is made.
     PODMESH_STATE=$state PODMESH_BINARY=$podmesh bridge=$bridge setsid \
         unshare --mount --net --uts --ipc --pid --fork sh -eu -c '
-            . "$1/lib/cgroups.sh"
+            . "$1/lib/machines/cgroups.sh"
             enter_cgroup "$2"
-            exec unshare --cgroup "$1/lib/machine-init" "$2" "$1" "$3"
+            exec unshare --cgroup "$1/lib/machines/machine-init" "$2" "$1" "$3"
         ' sh "$scripts" "$1" "$(address_of "$1")" </dev/null >>"$folder/console.log" 2>&1 &
     holder=$!
     until pid=$(pid_of "$1"); do

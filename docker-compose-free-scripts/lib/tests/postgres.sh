@@ -33,7 +33,7 @@ sql() {
 deploy_postgres() {
     database_address=$2
     kubectl cordon --selector "kubernetes.io/hostname!=$1"
-    kubectl apply --filename "$scripts/lib/postgres.yaml"
+    kubectl apply --filename "$scripts/lib/tests/postgres.yaml"
     await "PostgreSQL runs on $1" sql 'CREATE TABLE IF NOT EXISTS rows (id int PRIMARY KEY)'
     kubectl uncordon --selector "kubernetes.io/hostname!=$1"
 }

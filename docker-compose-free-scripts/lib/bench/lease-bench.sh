@@ -5,7 +5,7 @@
 operator_manifests() {
     prefix=$("$root/.build/clients/bin/python" -c 'import sys; print(sys.base_prefix)')
     packages=$(realpath "$root"/.build/clients/lib/python*/site-packages)
-    sed "s|PREFIX|$prefix|; s|CLIENTS|$packages|; s|CLASS|$1|" "$scripts/lib/operator.yaml"
+    sed "s|PREFIX|$prefix|; s|CLIENTS|$packages|; s|CLASS|$1|" "$scripts/lib/bench/operator.yaml"
 }
 
 # await_operator [FORMER]: waits until a Pod other than that one holds the Lease, and prints its

@@ -48,9 +48,9 @@ bench_endpoints() {
         made=$count
         sleep 5
         TOKEN=$(kubectl create token default) nsenter --target "$(pid_of machine-1)" --net \
-            python3 "$scripts/lib/endpoint_delay.py" "$(address_of machine-1)" "$state/ca.crt" \
-            "$address" "$runs" | summary "$count" "ms, from a Pod's label to traffic" |
-            tee "$state/delay-$count"
+            python3 "$scripts/lib/bench/endpoint_delay.py" "$(address_of machine-1)" \
+            "$state/ca.crt" "$address" "$runs" |
+            summary "$count" "ms, from a Pod's label to traffic" | tee "$state/delay-$count"
     done
     awk '{m[NR] = $5} END {printf "ratio     %.2f\n", m[2] / m[1]}' "$state"/delay-*
     "$scripts/down" >/dev/null

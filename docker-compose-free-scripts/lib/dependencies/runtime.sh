@@ -3,11 +3,11 @@
 # theirs begins to run on the computer. Sourced after common.sh and cache.sh.
 
 # shellcheck source=/dev/null
-. "$scripts/lib/debian.sh"
+. "$scripts/lib/dependencies/debian.sh"
 
 # make_newer_runtime: fills the folder that PODMESH_RUNTIME can name.
 make_newer_runtime() {
-    link_cached newer-runtime "$(cksum <"$scripts/lib/runtime.sh")"
+    link_cached newer-runtime "$(cksum <"$scripts/lib/dependencies/runtime.sh")"
     runtime=$cache/newer-runtime
     [ -e "$runtime/usr/sbin/nft" ] && return 0
     say "fetching containerd 2"
