@@ -34,6 +34,23 @@ logged() {
     return "$(cat "$log.status")"
 }
 
+# Filters SwiftPM's output. Package.swift pins indirect dependencies, which SwiftPM calls unused.
+# Unless the output is a terminal, it keeps one line of progress in 30 seconds.
+condense() {
+    due=0
+    while IFS= read -r line || [ -n "$line" ]; do
+        case $line in
+        *"dependency '"*"' is not used by any target"*) continue ;;
+        \[[0-9]*/[0-9]*\]* | Fetch* | Comput* | "Creating working copy"* | "Working copy"*)
+            now=$(date +%s)
+            [ -t 1 ] || [ "$now" -ge "$due" ] || continue
+            due=$((now + 30))
+            ;;
+        esac
+        say "$line"
+    done
+}
+
 # Filters paths: keeps those that the linters check.
 not_exempt() { grep --invert-match --line-regexp --fixed-strings --file "$root/.ci/lint-exempt"; }
 
@@ -62,8 +79,8 @@ build() (
     touch "$cache/building"
     sync "$cache"
     cd "$mirror" || exit
-    status=0
-    logged "$root/.build/build.log" swift_release "$@" || status=$?
+    logged "$root/.build/build.log" swift_release "$@" | condense
+    status=$(cat "$root/.build/build.log.status")
     # The next build compiles them again, and repeats the warnings.
     warned | xargs --no-run-if-empty touch
     # Any other status is that of a signal.
@@ -77,10 +94,7 @@ build() (
 )
 
 # build_program NAME
-build_program() {
-    if [ -t 1 ]; then quiet=; else quiet=--quiet; fi
-    build "$1" build --product "$1" $quiet
-}
+build_program() { build "$1" build --product "$1"; }
 
 # Builds the programs and the tests, or those of them that PODMESH_TEST_TARGET names. A compiler
 # warning in a source file that is not exempt is an error; the compiler itself can only say so for
