@@ -102,6 +102,7 @@ extension JourneyTests {
 
             try await run("podmesh backup now --pvc files-copy")
             try await run("podmesh backup forget --pvc files-copy --yes", failingWith: "no such")
+            #expect(try await run("podmesh backup list").contains("files-copy"))
             try await cluster.change("delete", "pvc", "files-copy")
             try await cluster.followBackupGuide("backup forget", ["data": "files-copy --yes"])
             #expect(try await !run("podmesh backup list").contains("files-copy"))

@@ -95,7 +95,7 @@ extension JourneyTests {
             #expect(result.errors.contains(pattern), "\(result)")
             let left = try await cluster.kubectl(
                 "get", "pods,deployments,configmaps", "--output", "name")
-            #expect(!left.output.contains("mistake"), "\(left)")
+            #expect(left.succeeded && !left.output.contains("mistake"), "\(left)")
         }
 
         @Test func `an image that is not there is reported, and tried again`() async throws {

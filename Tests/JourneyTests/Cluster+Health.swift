@@ -3,12 +3,16 @@ import Foundation
 extension Cluster {
     func path(_ path: String, on node: String) -> String { "\(state)/machines/\(node)/disk\(path)" }
 
-    func waitForDoctor(on node: String, saying text: String) async throws {
+    @discardableResult
+    func waitForDoctor(on node: String, saying text: String) async throws -> String {
+        var report = ""
         try await eventually(within: .seconds(100), "doctor on \(node) says \(text)") {
             let result = try await inside(node, "podmesh", "doctor")
             guard result.output.contains(text) else { throw Failed("\(result)") }
+            report = result.output
             return true
         }
+        return report
     }
 
     /// Waits until the shell commands succeed on the host.

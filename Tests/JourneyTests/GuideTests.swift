@@ -78,7 +78,7 @@ extension JourneyTests {
                 cd \(cluster.folder)/work
                 \(commands.replacing("\n    ", with: "\n"))
                 kubectl --kubeconfig jane.kubeconfig create configmap of-jane
-                ! kubectl --kubeconfig jane.kubeconfig get nodes
+                kubectl --kubeconfig jane.kubeconfig get nodes 2>&1 | grep Forbidden
                 """)
         }
 

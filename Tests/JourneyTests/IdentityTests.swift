@@ -92,7 +92,11 @@ extension JourneyTests {
                 _ = try await cluster.status(of: name)
                 return true
             }
-            #expect(try await !cluster.kubectl("get", "nodes").output.contains(name))
+            try await eventually("the Nodes are listed") {
+                let nodes = try await cluster.readiness()
+                #expect(nodes[name] == nil)
+                return true
+            }
             try await cluster.perform("kill", name)
             let disk = "\(cluster.state)/machines/\(name)/disk"
             try FileManager.default.removeItem(atPath: "\(disk)/etc/podmesh/member")

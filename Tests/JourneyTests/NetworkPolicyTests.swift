@@ -148,6 +148,7 @@ extension JourneyTests {
                 "label", "namespace", "friends", "--overwrite", "team=others")
             try await expect([Self.far, Self.near], reach: server)
 
+            try await cluster.shell(Self.server.machine, "nft list tables | grep podmesh-policies")
             try await cluster.change(
                 "delete", "networkpolicies", "--all", "--namespace", "guarded")
             try await expect(Set(Self.clients), reach: server)

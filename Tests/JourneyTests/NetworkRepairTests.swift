@@ -60,6 +60,7 @@ extension JourneyTests {
                 let result = try await cluster.exec("far", "timeout", "2", "wget", "-O-", url)
                 #expect(result.succeeded == isReachable, "\(result)")
             }
+            try await cluster.shell("machine-2", "iptables -t nat -S | grep 8088")
             try await cluster.onHost("kubectl delete pod open --grace-period 1")
             try await eventually("the host port is released") {
                 try await !cluster.shell("machine-2", "iptables -t nat -S").output.contains("8088")

@@ -137,7 +137,8 @@ extension JourneyTests {
                 try await cluster.pod("on-\(machine)").isRunning
             }
             _ = await registry.stop()
-            try await shell(machine, "! grep --word-regexp secret /var/log/podmesh*.log")
+            let logs = "/var/log/podmesh*.log"
+            try await shell(machine, "grep -q . \(logs); ! grep --word-regexp secret \(logs)")
         }
 
         @Test func `a node that cannot load its rules is NotReady, and evicts nothing`()
@@ -168,8 +169,14 @@ extension JourneyTests {
             let others = cluster.names.filter { $0 != last }
             try await shell(last, "cp /etc/podmesh/kubeconfig /run/podmesh/state")
             try await shell(others[0], "touch /var/lib/podmesh/volumes/data; ! podmesh reset")
+            let processes = "pgrep --list-full --full '^[^ ]*(podmesh|shim|httpd|pause)'"
+            let network = """
+                network=$(ip link && ip route && nft list tables && iptables-save)
+                echo "$network" | grep -i 'podmesh\\|10.244'
+                """
             for machine in others {
                 let options = machine == others[1] ? "--delete-volumes" : ""
+                try await shell(machine, "\(processes); \(network)")
                 // The second must wait until the first has ceased to be a voter.
                 try await eventually("\(machine) is reset") {
                     try await shell(machine, "echo y | podmesh reset \(options)").succeeded
@@ -177,9 +184,8 @@ extension JourneyTests {
                 let left = try await shell(
                     machine,
                     """
-                    pgrep --list-full --full '^[^ ]*(podmesh|shim|httpd|pause)' || true
-                    { ip link; ip route; nft list tables; iptables-save; } |
-                        grep -i 'podmesh\\|10.244' || true
+                    \(processes) || true
+                    \(network) || true
                     grep 'lib/podmesh\\|podmesh/containerd\\|netns/cni' /proc/mounts || true
                     find /sys/fs/cgroup -name 'kubepods*'
                     find /var/lib/podmesh /var/log/pods -type f ! -name lock ! -name '*.tar.gz' \

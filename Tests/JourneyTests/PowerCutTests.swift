@@ -76,8 +76,9 @@ extension JourneyTests {
                 """)
 
             let directory = try await cluster.directory(of: "files")
+            #expect(FileManager.default.fileExists(atPath: directory))
             try await cluster.change("delete", "pod/files", "pvc/files")
-            try await cluster.waitUntil(#"test -z "$(kubectl get pv --output name)""#)
+            try await cluster.waitUntil(#"left=$(kubectl get pv --output name); test -z "$left""#)
             try await cluster.cutPower(of: worker, losing: .names)
             #expect(!FileManager.default.fileExists(atPath: directory))
             try await cluster.boot(worker)
@@ -120,6 +121,10 @@ extension JourneyTests {
         }
 
         @Test func `a reset and a new join each survive`() async throws {
+            for name in ["identity", "containerd"] {
+                let path = cluster.path("/var/lib/podmesh/\(name)", on: worker)
+                #expect(FileManager.default.fileExists(atPath: path))
+            }
             try await cluster.shell(worker, "podmesh reset --yes")
             try await cluster.cutPower(of: worker, losing: .names)
             for name in ["identity", "old", "containerd"] {

@@ -108,6 +108,11 @@ extension JourneyTests {
         @Test func `a runtime that is killed and comes back restarts nothing`() async throws {
             try await deploy("steady")
             let before = try await running("steady")
+            try await eventually("every probe for leftovers finds running Pods") {
+                let found = try await traces()
+                guard !found.counts.values.contains(0) else { throw Failed("\(found)") }
+                return true
+            }
             try await signalRuntime("KILL")
             try await eventually("the runtime is back") {
                 try await cluster.containers(of: machine).count >= 6

@@ -53,6 +53,8 @@ extension JourneyTests {
                 let read = try await cluster.kubectl(
                     "get", "secret", "at-rest", "--output", "jsonpath={.data.password}")
                 #expect(read.output == coded, "\(read)")
+                // Every file holds the empty text, so this shows that the WAL is searched.
+                #expect(try await files(holding: "").contains { $0.contains("/podmesh/log/") })
                 for text in [value, coded] {
                     #expect(try await files(holding: text) == [])
                 }

@@ -34,7 +34,8 @@ extension JourneyTests {
             try await cluster.administer(
                 "machine-2", "\(join) --address 10.0.2.15",
                 failingWith: "machine-1 cannot reach this node at 10.0.2.15 on udp port 7946")
-            try await cluster.shell("machine-1", "! podmesh members | grep 10.0.2.15")
+            let members = try await cluster.shell("machine-1", "podmesh members").output
+            #expect(members.contains("machine-1") && !members.contains("10.0.2.15"))
             try await cluster.administer("machine-2", join)
             let shared = cluster.address(of: "machine-2")
             try await cluster.onHost("kubectl get node machine-2 --output wide | grep \(shared)")
@@ -65,8 +66,8 @@ extension JourneyTests {
 
         @Test func `doctor does not advise recovery while the voters are alive`() async throws {
             try await cluster.blockRaft(of: "machine-2") {
-                try await cluster.waitForDoctor(on: "machine-2", saying: "are alive")
-                try await cluster.shell("machine-2", "! podmesh doctor | grep recover")
+                let report = try await cluster.waitForDoctor(on: "machine-2", saying: "are alive")
+                #expect(!report.contains("recover"))
             }
         }
 

@@ -181,7 +181,8 @@ extension JourneyTests {
                 try await run("podmesh storage disable --force", failingWith: "last copy").isEmpty
             }
             try await cluster.onHost("kubectl delete pvc new")
-            try await cluster.waitUntil("test $(kubectl get pv | grep -c replicated) = 0")
+            try await cluster.waitUntil(#"all=$(kubectl get pv); ! echo "$all" | grep replicated"#)
+            try await run("test -e podmesh/ceph; pgrep -f ^ceph-")
             try await run("podmesh storage disable")
             try await eventually("nothing is left") {
                 try await run("test ! -e podmesh/ceph; ! pgrep -f ^ceph-").isEmpty

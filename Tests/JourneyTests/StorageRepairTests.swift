@@ -83,7 +83,8 @@ extension JourneyTests {
             try await cluster.perform("kill", "machine-1")
             try await cluster.settle()
             try await cluster.createClaim("next")
-            try await waitUntil("kubectl get pvc next | grep Bound; ! kubectl get pv \(image)")
+            try await waitUntil(
+                "kubectl get pvc next | grep Bound; kubectl get pv \(image) 2>&1 | grep NotFound")
             try await waitUntil("\(rbd) ls --long >list; ! grep -e \(image) -e export list")
             try await cluster.waitForStorage()
         }
@@ -118,7 +119,7 @@ extension JourneyTests {
         /// after another, so that they find each other.
         private func moveAllNodes() async throws {
             try await run("kubectl scale statefulset db --replicas 0")
-            try await waitUntil("test -z \"$(kubectl get volumeattachments --output name)\"")
+            try await waitUntil(#"left=$(kubectl get volumeattachments -o name); test -z "$left""#)
             for tens in [3, 1] {
                 for node in 1...4 {
                     // While its lock is held, the daemon starts and changes nothing.

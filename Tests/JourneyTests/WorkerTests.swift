@@ -98,7 +98,7 @@ extension JourneyTests {
             #expect(export.errors.contains("the PVC is on worker machine-"), "\(export)")
             try await cluster.onHost(
                 "kubectl uncordon machine-1; kubectl delete statefulset,pvc --all")
-            try await cluster.waitUntil("test -z \"$(kubectl get pv --output name)\"")
+            try await cluster.waitUntil(#"left=$(kubectl get pv --output name); test -z "$left""#)
             let events = try await cluster.onHost("kubectl get events --all-namespaces").output
             #expect(!events.contains("WriteRejected"), "\(events)")
         }
@@ -134,6 +134,7 @@ extension JourneyTests {
                 )
                 #expect(files.lines.isEmpty == (text != "own-password"), "\(files)")
             }
+            try await cluster.shell("machine-1", "test -e /etc/podmesh/kubeconfig")
             try await cluster.shell("machine-2", "test ! -e /etc/podmesh/kubeconfig")
         }
 
@@ -260,7 +261,7 @@ extension JourneyTests {
 
         @Test func `the guide turns a server into a worker`() async throws {
             try await cluster.shell("machine-3", "podmesh reset --yes")
-            try await cluster.waitUntil("! kubectl get node machine-3")
+            try await cluster.waitUntil("kubectl get node machine-3 2>&1 | grep NotFound")
             let join = try await cluster.shell("machine-1", "podmesh up").trimmed
             try await cluster.shell("machine-3", join)
             try await cluster.shell("machine-3", "podmesh keyring")
@@ -268,9 +269,11 @@ extension JourneyTests {
             try await cluster.shell(
                 "machine-3",
                 """
+                kept() { ls /var/lib/podmesh | grep -xE 'identity|log|snapshot'; }
+                kept | grep identity; kept | grep log
                 podmesh reset --yes
                 rm -rf /var/lib/podmesh/backups /var/lib/podmesh/old*
-                ! ls /var/lib/podmesh | grep -E 'identity|wal|snapshots'
+                ! kept
                 """)
             let options = "--worker --node-label site=shop --node-taint edge:NoSchedule"
             let line = try await cluster.shell("machine-1", "podmesh token create \(options)")

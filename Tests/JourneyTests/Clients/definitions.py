@@ -114,6 +114,7 @@ def a_watch_shows_changes():
 
 @check
 def a_definition_takes_its_objects_with_it():
+    kubectl("api-resources", "--api-group=example.com", out="Crawler")
     kubectl("delete", DEFINITION, out='"crawlers.example.com" deleted')
     expect("Crawler" not in kubectl("api-resources", "--api-group=example.com"))
     kubectl("get", "crawlers", code=1,

@@ -21,6 +21,13 @@ expect() {
     say "ok: $what"
 }
 
+# lacks PATTERN COMMAND…: the command succeeds, and prints no such line.
+lacks() (
+    pattern=$1
+    shift
+    output=$("$@") && ! say "$output" | grep -e "$pattern"
+)
+
 is_ready() { [ "$(kubectl get nodes --no-headers | awk '$2 == "Ready"' | wc --lines)" = "$1" ]; }
 is_serving() {
     [ "$(kubectl get pods --selector app=web --output wide | grep " Running " |

@@ -30,4 +30,7 @@ await_clients() {
 }
 
 # has_all FUNCTION: whether standard input has each number that the cluster confirmed.
-has_all() { ! grep --invert-match --line-regexp --fixed-strings --file - "$work/$1.ok"; }
+has_all() {
+    [ -s "$work/$1.ok" ] &&
+        ! grep --invert-match --line-regexp --fixed-strings --file - "$work/$1.ok"
+}

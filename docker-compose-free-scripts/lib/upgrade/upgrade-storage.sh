@@ -37,6 +37,7 @@ check_journal() {
     await "storage is healthy" is_storage_healthy
     in_machine machine-2 sh -ec 'podmesh storage export journal /var/lib/journal.tar
         tar -xOf /var/lib/journal.tar ./lines' | expect "the volume has every line" has_all append_line
+    kubectl get pv | expect "the volume is listed" grep journal
     kubectl delete pod,pvc journal
-    await "the volume is deleted" sh -c '! kubectl get pv | grep journal'
+    await "the volume is deleted" lacks journal kubectl get pv
 }

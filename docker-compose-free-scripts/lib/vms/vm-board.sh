@@ -48,6 +48,11 @@ power_off_board() {
 }
 
 doctor_says() { on 2 podmesh doctor | grep "$1"; }
+# Doctor's status tells only of errors; its line about the disk shows that it has reported.
+doctor_omits() {
+    report=$(on 2 podmesh doctor || true)
+    say "$report" | grep --quiet '^[a-z]*  *disk' && lacks "$1" say "$report"
+}
 
 write_often() {
     for number in $(seq 40); do kubectl label pod alone --overwrite "write=$number" >/dev/null; done
@@ -62,7 +67,7 @@ test_unprepared_board() {
     expect "doctor finds the cgroup" doctor_says '^error .*memory cgroup controller is disabled'
     expect "doctor finds the clock" doctor_says 'fix: apt install fake-hwclock'
     on 2 'apt install --yes fake-hwclock' >/dev/null 2>&1
-    expect "that fix ends the warning" on 2 '! podmesh doctor | grep real-time'
+    expect "that fix ends the warning" doctor_omits 'fix: apt install fake-hwclock'
     power_off_board
 }
 
@@ -75,7 +80,7 @@ test_board_alone() {
     await "a Pod is created" kubectl run alone --image busybox -- sleep 3600
     await "it runs" sh -c 'kubectl exec alone -- uname -m | grep aarch64'
     write_often
-    expect "the disk is fast enough" on 2 '! podmesh doctor | grep "the disk is slow"'
+    expect "the disk is fast enough" doctor_omits 'disk: the disk is slow'
     on 2 'systemctl set-property --runtime podmesh IOWriteIOPSMax="/dev/vda 5"'
     write_often
     expect "doctor finds a slow disk" doctor_says 'disk: the disk is slow'

@@ -61,3 +61,14 @@ test_affinity() {
     port=$(kubectl get service web --output jsonpath='{.spec.ports[0].nodePort}')
     for number in 1 2 3; do await "session affinity works on vm-$number" is_sticky $number; done
 }
+
+# test_reset N: of a node that runs a Pod.
+test_reset() {
+    node=$1
+    traces='podmesh\|containerd-shim\|netns/cni'
+    set -- 'ps -e -o comm' 'ip link' 'nft list tables' 'cat /proc/mounts'
+    for probe; do expect "$probe shows the node" on "$node" "$probe | grep -q '$traces'"; done
+    on "$node" podmesh reset --yes
+    for probe; do expect "$probe is clean" lacks "$traces" on "$node" "$probe"; done
+    await "vm-$node has left" lacks "^vm-$node " kubectl get nodes
+}

@@ -58,6 +58,9 @@ END
         "$mounts"
     kubectl exec writer -- sh -c 'echo written >/data/file'
     await "another node reads the file" kubectl exec reader -- grep written /data/file
+    for number in 2 3; do
+        expect "vm-$number has mounted NFS" on $number 'grep :/srv/shared /proc/mounts'
+    done
     kubectl delete pods --selector app=check
     for number in 2 3; do
         await "vm-$number has unmounted NFS" on $number '! grep :/srv/shared /proc/mounts'

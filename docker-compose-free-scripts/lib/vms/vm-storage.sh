@@ -67,7 +67,7 @@ test_storage() {
     on 3 systemctl restart podmesh
     expect "Ceph outlives the daemon" test "$(on 3 'pgrep "^ceph-(mon|osd)"')" = "$daemons"
     await "the volume takes a write" in_store 'echo kept | dd of=/data/file conv=fsync'
-    await "the restart is over" sh -c '! kubectl describe node vm-3 | grep podmesh.io/restarting'
+    await "the restart is over" lacks podmesh.io/restarting kubectl describe node vm-3
 
     expect "the OSD counts failed reads" on 3 \
         'ceph daemon /run/podmesh/ceph/osd.asok perf dump bluestore | grep \"read_eio'
@@ -76,6 +76,7 @@ test_storage() {
     test_backup
     renice_vm 3 0
 
+    expect "vm-2 has mapped the volume" on 2 'ls /dev/rbd[0-9]*'
     ip link set tap2 nomaster
     await "the volume follows its Pod out of a partition" has_store_on vm-1
     ip link set tap2 master vms

@@ -42,8 +42,8 @@ END
     # A command such as `ip` may be under way at the stop, and ends by itself.
     expect "the guard has its own name, and is not left over" on 3 \
         'pgrep --exact podmesh-guard &&
-        ! journalctl --unit podmesh --cursor-file /run/before |
-            grep -i "left-over\|remains running" | grep "(exe)\|(podmesh"'
+        journalctl --unit podmesh --cursor-file /run/before >/run/since && grep Stop /run/since &&
+        ! grep -i "left-over\|remains running" /run/since | grep "(exe)\|(podmesh"'
     on 3 'pkill -STOP --exact podmesh'
     await "the guard fences the Pod of a frozen daemon" on 3 "! pgrep --full '^sleep 77777'"
     on 3 'pkill -CONT --exact podmesh'
