@@ -98,16 +98,17 @@ let cores: [Target] = [
     library("Gossip", uses: ["Base", "CSodium"]),
     library("Raft", uses: ["Base"]),
     library("Store", uses: ["Base"]),
+    library("StoreViews", uses: ["Objects", "Store"]),
     library("LogCompression", uses: ["CZlib", "Raft", "Store"]),
     library("APIResources", uses: ["APITypes", "Expressions", "Store"]),
     library("APIServer", uses: ["APIResources"]),
     library("Control", uses: ["Objects"]),
     library("AddOns", uses: ["APIResources", "Control"]),
     library("Kubelet", uses: ["Objects"]),
-    library("ReplicatedStorage", uses: ["Objects"], with: [unoptimized]),
+    library("ReplicatedStorage", uses: ["StoreViews"], with: [unoptimized]),
     library("BackupPlan", uses: ["ReplicatedStorage"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
-    library("Daemon", uses: ["APIServer", "BackupPlan", "Control", "Kubelet", "Raft", "Services"]),
+    library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services", "StoreViews"]),
 
     tests("Base", uses: ["Base"]),
     tests("JSON", uses: ["Base", "JSON"]),
@@ -155,13 +156,12 @@ let shells: [Target] = [
         ]),
     library("PeerTransport", uses: ["HTTP", "LogCompression"]),
     library("HostNetwork", uses: ["HTTP", "NodeConfiguration"]),
-    library("ClusterSetup", uses: ["NodeConfiguration", "PKI"]),
+    library("ClusterSetup", uses: ["NodeConfiguration", "PKI", "ReplicatedStorage"]),
     library(
-        "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork", "ReplicatedStorage"],
-        with: [unoptimized]),
+        "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork"], with: [unoptimized]),
     library("Backups", uses: ["BackupPlan", "Ceph"], with: [unoptimized]),
     library("DaemonProcess", uses: ["AddOns", "Backups", "CMalloc", "PeerTransport", "YAML"]),
-    library("ClusterAdmin", uses: ["DaemonProcess"]),
+    library("ClusterAdmin", uses: ["DaemonProcess"], with: [unoptimized]),
     library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
     library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),
 
@@ -188,8 +188,9 @@ let shells: [Target] = [
 
 let tools: [Target] = [
     .target(name: "CEmptyICUData"),
-    library("Simulator", uses: ["Daemon", "LogCompression"], with: [unwatchedAccesses]),
-    library("Bench", uses: ["ClusterAdmin", "Simulator"]),
+    library(
+        "Simulator", uses: ["BackupPlan", "Daemon", "LogCompression"], with: [unwatchedAccesses]),
+    library("Bench", uses: ["Backups", "CMalloc", "PeerTransport", "Simulator"]),
     library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
     .executableTarget(
         name: "podmesh",

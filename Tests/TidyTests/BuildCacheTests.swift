@@ -24,7 +24,8 @@ import Testing
             "import Low\npublic struct Outer { let inner = Inner(); public let last = 7 }",
             to: "Sources/Cores/Middle/Outer.swift")
         try write(
-            "import Middle\nprint(MemoryLayout<Outer>.size)", to: "Sources/Tools/podmesh/main.swift")
+            "import Middle\nprint(MemoryLayout<Outer>.size)", to: "Sources/Tools/podmesh/main.swift"
+        )
     }
 
     deinit { try? FileManager.default.removeItem(at: home) }
@@ -39,7 +40,8 @@ import Testing
     private func declare(fields: Int) throws {
         let members = (1...fields).map { "let field\($0) = 0" }.joined(separator: "; ")
         try write(
-            "public struct Inner { \(members); public init() {} }", to: "Sources/Cores/Low/Inner.swift")
+            "public struct Inner { \(members); public init() {} }",
+            to: "Sources/Cores/Low/Inner.swift")
     }
 
     /// Runs shell commands in the checkout, where `size FLAVOR` builds the program and runs it.

@@ -9,7 +9,7 @@ import Testing
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
-            "BackupPlan",
+            "BackupPlan", "StoreViews",
         ]
 
     private static let shells = [
@@ -52,8 +52,9 @@ import Testing
         "Control": objects,
         "AddOns": objects + ["Store", "APIResources", "Control"],
         "Kubelet": objects,
-        "ReplicatedStorage": objects,
-        "BackupPlan": objects + ["ReplicatedStorage"],
+        "StoreViews": objects + ["Store"],
+        "ReplicatedStorage": objects + ["Store", "StoreViews"],
+        "BackupPlan": objects + ["Store", "StoreViews", "ReplicatedStorage"],
         "Services": ["Base", "Gossip"],
         "Daemon": cores,
         "Simulator": cores + ["Daemon"],

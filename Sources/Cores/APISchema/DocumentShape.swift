@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// An ``ObjectSchema`` in the form in which it is compared with a document that is being read. It

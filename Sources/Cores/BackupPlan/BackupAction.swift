@@ -57,7 +57,7 @@ package enum BackupResponse: Sendable {
 package typealias BackupResult = Result<BackupResponse, StorageError>
 
 package enum BackupInput: Sendable {
-    /// Arrives at least every few seconds, and before each result. Timers go by it.
+    /// Arrives with each change, at the deadline, and before each result.
     case view(BackupView)
     /// What restic has read and written so far.
     case progress(Ticket, readBytes: Int64, writtenBytes: Int64)
@@ -79,6 +79,8 @@ package struct BackupView: Sendable {
     package var wall: WallTime = WallTime(seconds: 0)
     /// The node has caught up with the cluster, and knows a leader.
     package var isCurrent: Bool = false
+    /// This node's own, which its Node may not show yet.
+    package var address: String = ""
     package var alive: Set<String> = []
     /// The coordinator of replicated storage.
     package var storageNode: String?

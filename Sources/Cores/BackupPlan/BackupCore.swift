@@ -47,6 +47,7 @@ package struct BackupCore: Sendable {
     private var isStarting: Bool = true
     /// Those of ``BackupObjects/crowdedOut`` that have had their Event.
     private var warned: Set<String> = []
+    package private(set) var deadline: Instant?
 
     package init(node: String) { self.node = node }
 
@@ -91,6 +92,9 @@ package struct BackupCore: Sendable {
         superviseJob(at: now, &out)
         advanceChores(at: now, &out)
         advanceJob(at: now, &out)
+        // The schedule goes by the calendar, which may be set at any time.
+        deadline =
+            hasWork ? now + .seconds(1) : view.objects.settings.map { _ in now + .seconds(5) }
     }
 
     // MARK: The job

@@ -47,7 +47,7 @@ struct BackupJob: Sendable {
         (self.subject, self.record, node) = (subject, record, planner.node)
         (settings, ledger) = (planner.settings, planner.ledger)
         target = planner.view.objects.claim(of: subject)
-        label = BackupLabel(of: target, by: planner.view.objects.node(named: node), in: ledger)
+        label = BackupLabel(of: target, by: "\(node)@\(planner.view.address)", in: ledger)
         outcome = BackupOutcome(subject, planner)
         let idle: Set<String> = subject.isExclusive ? planner.view.alive : [node]
         idleHosts = Set(idle.map { ResticLock.host(node: $0, series: planner.ledger.series) })
@@ -248,7 +248,7 @@ struct BackupJob: Sendable {
         }
     }
 
-    /// A local volume that no Pod has used since version 0.17 must not be created anew either.
+    /// A local volume that no Pod has used must not be created anew either.
     private mutating func markVolume() {
         let name: String = LocalProvisioner.createdAnnotation
         guard let volume = target?.volume, volume.image == nil,

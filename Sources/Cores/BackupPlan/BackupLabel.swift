@@ -1,7 +1,8 @@
 import Base
 import JSON
-package import Objects
+import Objects
 import ReplicatedStorage
+import Store
 
 /// What podmesh notes on each of its restic snapshots, as the host name and as tags.
 package struct BackupLabel: Sendable, Equatable {
@@ -25,7 +26,7 @@ package struct BackupLabel: Sendable, Equatable {
     package let title: String
     private(set) var fields: [String: String]
 
-    package init(of claim: BackupClaim?, by node: Node?, in ledger: BackupLedger) {
+    package init(of claim: BackupClaim?, by writer: String?, in ledger: BackupLedger) {
         // Version 0.16 reads no receipts, and goes by this.
         let consistency: Consistency =
             claim == nil || claim?.volume?.image != nil ? .snapshot : .live
@@ -36,7 +37,7 @@ package struct BackupLabel: Sendable, Equatable {
         ]
         fields["parent"] = ledger.lineage.dropFirst().first
         fields["shared"] = ledger.notes[.sharedSeries]
-        fields["writer"] = node.map { "\($0.name)@\($0.internalAddress ?? "")" }
+        fields["writer"] = writer
         guard let claim else { return }
         fields["uid"] = claim.claim.uid
         fields["class"] = claim.claim.className
@@ -67,6 +68,10 @@ package struct BackupLabel: Sendable, Equatable {
     package var uid: String { fields["uid"] ?? "" }
     package var isBlock: Bool { fields["block"] == "true" }
     var order: UInt64 { fields["order"].flatMap { UInt64($0) } ?? 0 }
+    /// How many restores lie behind its cluster. Each has skipped revisions.
+    var era: UInt64 { order / StoreCore.revisionsSkippedByRestore }
+    /// Tells a copy that version 0.16's `snapshot restore` has made, which keeps the series.
+    var branch: String { "\(series).\(era)" }
     /// Names a backup before restic has given it an ID. Only one run begins at a ledger's version.
     package var run: String { "\(series)-\(order)" }
     var node: String { fields["node"] ?? "" }

@@ -131,8 +131,3 @@ package struct BackupObjects: Sendable {
 
     package func node(named name: String) -> Node? { nodes.first { $0.name == name } }
 }
-
-extension Node {
-    /// Older nodes run no backups, and start Pods on a PVC that is being restored.
-    package var supportsBackups: Bool { runs(atLeast: [0, 16]) }
-}

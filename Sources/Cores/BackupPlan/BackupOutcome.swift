@@ -84,10 +84,10 @@ struct BackupOutcome: Sendable {
         let former: Int64 =
             subject == .cluster ? 0 : record.formerSize ?? record.size ?? earlierSize ?? 0
         record.formerSize = saved.size.isFarLess(than: former) ? former : nil
-        if record.displaced.isEmpty, record.isNewer(than: saved.stampBefore, in: start.ledger) {
+        if record.displaced.isEmpty, attempt.options.isOlderCopy(saved.stamp) {
             record.displaced = record.snapshot
         }
-        record.stamp = saved.stampAfter ?? ""
+        record.stamp = saved.stamp ?? ""
         (record.lastSuccess, record.snapshot, record.size) = (start.view.wall, saved.id, saved.size)
         record.defect = Self.printable(attempt.defect ?? "", bytesMax: 150)
     }

@@ -20,7 +20,9 @@ struct BackupPlanner: Sendable {
 
     static func coordinator(_ view: BackupView) -> String? {
         view.objects.nodes.lazy
-            .filter { view.alive.contains($0.name) && $0.supportsBackups && !$0.isWorker }
+            .filter {
+                view.alive.contains($0.name) && $0.release.supports(.backups) && !$0.isWorker
+            }
             .map(\.name).min()
     }
 

@@ -3,20 +3,31 @@ public enum Base64 {
     private static let alphabet = Array(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
-    public static func encode(_ bytes: [UInt8]) -> String {
+    public static func encode(_ bytes: some Collection<UInt8>) -> String {
         var text: [UInt8] = []
         text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        var start = 0
-        while start < bytes.count {
-            let group = bytes[start..<min(start + 3, bytes.count)]
-            var bits: UInt32 = 0
-            for byte in group { bits = bits << 8 | UInt32(byte) }
-            bits <<= 8 * UInt32(3 - group.count)
-            for position in 0..<4 {
-                let index = Int(bits >> UInt32(18 - 6 * position)) & 63
-                text.append(position <= group.count ? alphabet[index] : UInt8(ascii: "="))
+        var pending: UInt32 = 0
+        var count = 0
+        for byte in bytes {
+            pending = pending << 8 | UInt32(byte)
+            count += 1
+            if count == 3 {
+                for shift in [18, 12, 6, 0] as [UInt32] {
+                    text.append(alphabet[Int(pending >> shift & 63)])
+                }
+                pending = 0
+                count = 0
             }
-            start += 3
+        }
+        if count == 1 {
+            text.append(alphabet[Int(pending >> 2 & 63)])
+            text.append(alphabet[Int(pending << 4 & 63)])
+            text += Array("==".utf8)
+        } else if count == 2 {
+            text.append(alphabet[Int(pending >> 10 & 63)])
+            text.append(alphabet[Int(pending >> 4 & 63)])
+            text.append(alphabet[Int(pending << 2 & 63)])
+            text += Array("=".utf8)
         }
         return String(decoding: text, as: UTF8.self)
     }
@@ -57,6 +68,63 @@ public enum Base64 {
             guard padding == 0 else { return nil }
         }
         return result
+    }
+
+    /// Where the text stops being base64, or nil when all of it is.
+    public static func firstInvalidOffset(_ text: String) -> Int? {
+        var digits = 0
+        var padding = 0
+        var offset = 0
+        for byte in text.utf8 {
+            switch byte {
+            case UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"),
+                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "+"), UInt8(ascii: "/"):
+                if padding > 0 { return offset }
+                digits += 1
+            case UInt8(ascii: "="):
+                padding += 1
+                if padding > 2 || digits % 4 < 2 { return offset }
+            case UInt8(ascii: "\n"), UInt8(ascii: "\r"):
+                break
+            default:
+                return offset
+            }
+            offset += 1
+        }
+        return (digits + padding) % 4 == 0 ? nil : offset
+    }
+
+    /// Whether the text is valid, and has no line breaks.
+    public static func isCanonical(_ text: String) -> Bool {
+        firstInvalidOffset(text) == nil && !text.utf8.contains { $0 < 32 }
+    }
+
+    public static func canonical(_ text: String) -> String {
+        String(decoding: text.utf8.filter { $0 >= 32 }, as: UTF8.self)
+    }
+
+    /// How many bytes the text stands for.
+    public static func decodedCount(_ text: String) -> Int {
+        var digits = 0
+        for byte in text.utf8 where byte > 32 && byte != UInt8(ascii: "=") { digits += 1 }
+        return digits * 3 / 4
+    }
+
+    /// In the alphabet for URLs, without padding (RFC 4648 §5).
+    public static func encodeForURL(_ bytes: [UInt8]) -> String { swapped(encode(bytes)) }
+
+    public static func decodeFromURL(_ text: String) -> [UInt8]? {
+        let digits: String = swapped(text)
+        return decode(digits + String(repeating: "=", count: -digits.utf8.count & 3))
+    }
+
+    /// Exchanges the digits in which the two alphabets differ, and drops the padding.
+    private static func swapped(_ text: String) -> String {
+        let pairs: [UInt8] = Array("+-/_".utf8)
+        let bytes: [UInt8] = text.utf8.filter { $0 != UInt8(ascii: "=") }.map { byte in
+            pairs.firstIndex(of: byte).map { pairs[$0 ^ 1] } ?? byte
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     private static func value(of byte: UInt8) -> UInt8? {

@@ -3,6 +3,7 @@ package import Base
 package import Control
 package import Gossip
 package import Kubelet
+import Objects
 package import Raft
 package import Services
 import Store
@@ -18,10 +19,8 @@ package struct DaemonConfiguration: Sendable {
     package var votersWanted: Int
     /// Asks the leader to keep this node a learner.
     package var neverVotes: Bool = false
-    package var isWorker: Bool {
-        get { api.isWorker }
-        set { api.isWorker = newValue }
-    }
+    /// Chooses the ``NodeRole``.
+    package var isWorker: Bool = false
     /// Drawn at random at each start; it tells this run's transactions from earlier ones.
     package var epoch: UInt64
     /// What the mesh knows this machine by; nil where datagrams are not sealed.
@@ -41,6 +40,12 @@ package struct DaemonConfiguration: Sendable {
     /// The machines of this network take packets for their Pods directly, others through a tunnel.
     package var neighbours: IPv4Network?
     package var limits = DaemonLimits()
+
+    var fencedRaft: RaftConfiguration {
+        var log: RaftConfiguration = raft
+        log.fencingLease = kubelet.fencing.end(after: .zero, toleration: .zero) - .zero
+        return log
+    }
 
     package init(
         name: MachineName, address: String, apiPort: UInt16, meshPort: UInt16, raftPort: UInt16,

@@ -11,16 +11,18 @@ extension DaemonCore {
     package mutating func preload(
         _ table: AssignmentTable, serving served: [AssignmentEntry], at now: Instant
     ) {
-        gossip.preload(table)
-        for row in served { services.update(row, pause: .zero, at: now) }
-        _ = services.wake(at: now)
+        role.node.gossip.preload(table)
+        for row in served { role.node.services.update(row, pause: .zero, at: now) }
+        _ = role.node.services.wake(at: now)
     }
 
     /// Replaces the Store with another node's that has applied the same entries.
     package mutating func share(_ other: StoreCore) {
-        guard other.appliedIndex == store.appliedIndex, other.revision == store.revision else {
+        guard other.appliedIndex == role.node.store.appliedIndex,
+            other.revision == role.node.store.revision
+        else {
             return
         }
-        store = other
+        role.node.store = other
     }
 }

@@ -1,13 +1,13 @@
 package import Base
-import Control
 import Gossip
 import Kubelet
+package import Objects
 package import Raft
 import Store
 
 /// What a step may have changed that checkers look at.
 package struct DaemonGlance: Equatable, Sendable {
-    package var raft: RaftGlance
+    package var raft: RaftGlance?
     package var appliedIndex: UInt64
     package var revision: UInt64
 }
@@ -17,28 +17,34 @@ extension DaemonCore {
     /// Changes nothing; see `RaftCore.glance`.
     package mutating func glance() -> DaemonGlance {
         DaemonGlance(
-            raft: raft.glance(), appliedIndex: store.appliedIndex,
-            revision: store.revisionNumber())
+            raft: role.glance(), appliedIndex: role.node.store.appliedIndex,
+            revision: role.node.store.revisionNumber())
     }
 
-    /// Looks at the core where it stands. Reading a member of an optional that an object holds
-    /// copies the whole core first, which costs more than most steps.
-    package mutating func inspect<Result>(
-        _ look: (borrowing DaemonCore) -> Result
-    ) -> Result { look(self) }
-
     /// See `GossipCore.healthIfLive`.
-    package mutating func healthIfLive(_ name: MachineName) -> Int? { gossip.healthIfLive(name) }
+    package mutating func healthIfLive(_ name: MachineName) -> Int? {
+        role.node.gossip.healthIfLive(name)
+    }
 
     /// The queues of this machine's cores that a `…Limits` bounds, each with its length now.
     package mutating func queueSizes() -> [(name: String, size: Int, bound: Int)] {
-        var sizes = raft.queueSizes
-        sizes += store.queueSizes
-        sizes += gossip.queueSizes
-        sizes += control.queueSizes
-        sizes += kubelet.queueSizes
-        sizes.append(("requests", pending.clientCount, configuration.limits.pendingMax))
-        sizes.append(("watches", watches.count, configuration.limits.watchesMax))
+        var sizes = role.queueSizes
+        sizes += role.node.store.queueSizes
+        sizes += role.node.gossip.queueSizes
+        sizes += role.node.kubelet.queueSizes
+        sizes.append(
+            ("requests", role.node.pending.clientCount, self.configuration.limits.pendingMax))
         return sizes
     }
+
+    /// Traps on a broken invariant of a core; tells the first one of the mesh.
+    package func checkInvariants() -> String? {
+        role.checkInvariants()
+        role.node.store.checkInvariants()
+        role.node.kubelet.checkInvariants()
+        return role.node.gossip.invariantViolation
+    }
+
+    /// The objects that the kubelet has asked for.
+    package var observedObjects: Set<ObjectKey> { role.node.observed.documents }
 }

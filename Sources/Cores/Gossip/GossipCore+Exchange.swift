@@ -37,7 +37,8 @@ extension GossipCore {
         if wantsAnswer { exchangeGains = 0 }
         // Where every bucket has thousands of entries, any change would send them all.
         let isFine: Bool =
-            table.count > GossipLimits.fineTableBuckets && members[name]?.takesLargeTables == true
+            table.count > GossipLimits.fineTableBuckets
+            && members[name]?.release.supports(.largeTables) == true
         let buckets: Int = isFine ? GossipLimits.fineTableBuckets : GossipLimits.tableBuckets
         let offer = ExchangeOffer(
             sender: local, wantsAnswer: wantsAnswer, memberDigests: memberDigests,

@@ -288,7 +288,7 @@ extension PodLifecycle {
             needs.documents.contains(where: { $0.resource == .persistentVolumeClaims })
         else { return [] }
         return pod.mountedVolumes.compactMap { volume in
-            guard let name = ClaimedVolume.claimName(of: volume, in: pod),
+            guard let name = pod.claimName(of: volume),
                 let claimed = try? ClaimedVolume.find(volume, of: pod, in: sources),
                 !claimed.isDevice, let path = claimed.spec["local"]?["path"]?.string
             else { return nil }

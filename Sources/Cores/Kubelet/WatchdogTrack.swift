@@ -68,7 +68,7 @@ struct WatchdogTrack: Sendable {
     func mounts(of pods: [Pod], on node: Node?, end: (Span) -> Instant) -> [GuardedMount] {
         var users: [ObjectKey: [Pod]] = [:]
         for pod in pods where !pod.isFinished {
-            for name in pod.volumes.compactMap({ ClaimedVolume.claimName(of: $0, in: pod) }) {
+            for name in pod.volumes.compactMap({ pod.claimName(of: $0) }) {
                 let claim = ObjectKey(.persistentVolumeClaims, namespace: pod.namespace, name: name)
                 users[claim, default: []].append(pod)
             }

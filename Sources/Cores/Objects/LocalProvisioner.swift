@@ -13,6 +13,8 @@ package enum LocalProvisioner {
     package static let directoryAnnotation: String = "podmesh.io/local-directory"
     /// On a PersistentVolume whose directory has existed. No kubelet creates that one again.
     package static let createdAnnotation: String = "podmesh.io/created"
+    /// On a PersistentVolume for which the lack of ``createdAnnotation`` means that it is unused.
+    package static let trackedAnnotation: String = "podmesh.io/tracked"
     /// What the names of the PersistentVolumes begin with.
     package static let volumePrefix: String = "pvc-"
 

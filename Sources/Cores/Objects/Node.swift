@@ -1,5 +1,5 @@
 package import APISchema
-import Base
+package import Base
 package import JSON
 
 /// A view of `v1.Node`.
@@ -25,12 +25,7 @@ package struct Node: KubernetesObject {
     }
     /// Nodes before version 0.15 lack it.
     package static let versionAnnotation: String = "podmesh.io/version"
-    /// Whether its daemon has this version or a later one.
-    package func runs(atLeast version: [Int]) -> Bool {
-        let own: [Int] = (metadata.annotations[Self.versionAnnotation] ?? "")
-            .splitBytes(separator: ".").compactMap { Int($0) }
-        return !own.lexicographicallyPrecedes(version)
-    }
+    package var release: Release { Release(metadata.annotations[Self.versionAnnotation]) }
     package var internalAddress: String? {
         (json["status"]?["addresses"]?.array ?? [])
             .first { $0["type"]?.string == "InternalIP" }?["address"]?.string

@@ -1,8 +1,8 @@
-package import Ceph
 package import ContainerRuntime
 package import Logging
 package import Raft
 package import Store
+package import StoreViews
 
 /// What backups need of the daemon that runs them.
 package struct BackupHost: Sendable {
@@ -10,14 +10,15 @@ package struct BackupHost: Sendable {
 
     let logger: Logger
     let runtime: RuntimeClient
-    let observe: StorageAgent.Observe
+    let observe: @Sendable () async -> DaemonView
     /// What a snapshot holds. It throws without a quorum: an outdated one would displace others.
     let currentState: @Sendable () async throws -> State
     /// Records a Warning Event on the Node.
     let warn: @Sendable (_ message: String) -> Void
 
     package init(
-        _ logger: Logger, _ runtime: RuntimeClient, observe: @escaping StorageAgent.Observe,
+        _ logger: Logger, _ runtime: RuntimeClient,
+        observe: @escaping @Sendable () async -> DaemonView,
         currentState: @escaping @Sendable () async throws -> State,
         warn: @escaping @Sendable (String) -> Void
     ) {

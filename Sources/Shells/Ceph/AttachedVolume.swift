@@ -1,4 +1,5 @@
 import Base
+import ClusterSetup
 import HostSystem
 import Objects
 import ReplicatedStorage

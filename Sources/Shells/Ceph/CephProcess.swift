@@ -1,4 +1,5 @@
 import Base
+import ClusterSetup
 import Glibc
 import HostSystem
 import ReplicatedStorage

@@ -83,8 +83,7 @@ struct LocalCeph: Sendable {
         ]
         try await execute(files.monitorCommand + ["--mkfs"] + options, limit: .minutes(5))
         try await Self.sync(draft)
-        try Folder.rename(draft, to: files.monitor, calls: DiskCalls())
-        try Folder.sync(files.root, calls: DiskCalls())
+        try Folder.commit(draft, to: files.monitor)
     }
 
     func inject(monitors: [String: String]) async throws {
@@ -98,8 +97,7 @@ struct LocalCeph: Sendable {
         let draft: String = files.monitor + ".new"
         try FileTree.remove(draft)
         guard CephFiles.exists(files.monitor) else { return }
-        try Folder.rename(files.monitor, to: draft, calls: DiskCalls())
-        try Folder.sync(files.root, calls: DiskCalls())
+        try Folder.commit(files.monitor, to: draft)
         try FileTree.remove(draft)
     }
 

@@ -1,5 +1,5 @@
-import APIResources
 import Base
+import ClusterSetup
 import Glibc
 package import HostSystem
 import JSON
@@ -7,40 +7,34 @@ package import Logging
 package import NodeConfiguration
 import Objects
 package import ReplicatedStorage
-import Store
+package import StoreViews
 
 /// Runs a daemon's ``StorageCore``: it gives it the daemon's view, and performs its effects.
 package actor StorageAgent {
-    package typealias Observe = @Sendable (_ members: [String]) async -> DaemonView
-
     /// For the command that waits.
     static let progressFile: String = "\(CephFiles.run)/progress"
 
     private let client: CephClient
     private let logger: Logger
     private var core: StorageCore
-    private var view: StorageView = StorageView()
-    private var revision: Revision?
-    private var versions: (cluster: Revision?, report: Revision?, objects: [Revision]) = (
-        nil, nil, []
-    )
-    /// Whether the view has the objects that only the coordinator needs.
-    private var hasVolumes: Bool = false
+    private var reader: StorageReader
+    private let observe: @Sendable () async -> DaemonView
+    /// The daemon signals it when its view has changed.
+    package nonisolated let wakeup: Wakeup = Wakeup()
     private var lastLine: String = ""
     private var isShuttingDown: Bool = false
 
-    package init(_ configuration: MachineConfiguration, _ logger: Logger) {
+    package init(
+        _ configuration: MachineConfiguration, _ logger: Logger,
+        observe: @escaping @Sendable () async -> DaemonView
+    ) {
         client = CephClient(configuration)
         core = StorageCore(node: client.files.node, address: client.files.address)
-        self.logger = logger
+        reader = StorageReader(node: client.files.node)
+        (self.logger, self.observe) = (logger, observe)
     }
 
-    package func run(_ observe: @escaping Observe) async {
-        while !isShuttingDown, !Task.isCancelled {
-            await refresh(observe)
-            await Tick.wait(every: .milliseconds(view.cluster == nil ? 1_000 : 100))
-        }
-    }
+    package func run() async { await wakeup.run { await self.refresh() } }
 
     /// Stops Ceph while the network is still up, so that the other nodes need not wait for it.
     package func shutDown() async {
@@ -48,56 +42,19 @@ package actor StorageAgent {
         try? await client.files.stopDaemons()
     }
 
-    private func refresh(_ observe: @escaping Observe) async {
-        let names: [String] = view.cluster?.members.flatMap { [$0.name, $0.remover] } ?? []
-        let daemon: DaemonView = await observe(names)
-        // Another refresh may have overtaken this one.
-        guard revision ?? daemon.snapshot.revision <= daemon.snapshot.revision else { return }
-        (view.isCurrent, view.hasLeader) = (daemon.isCurrent, daemon.hasLeader)
-        (view.alive, view.lost) = (daemon.alive, daemon.lost)
-        if daemon.isCurrent, case let newest = daemon[StorageCluster.key]?.modRevision,
-            exchange(&versions.cluster, with: newest) != newest
-        {
-            (view.cluster, revision) = (daemon.cluster, nil)
-            // Who is alive was asked for the members before the change.
-            return await refresh(observe)
-        }
-        let isCoordinator: Bool = view.isCoordinator(client.files.node)
-        if exchange(&revision, with: daemon.snapshot.revision) != revision
-            || isCoordinator != hasVolumes
-        {
-            readObjects(daemon, isCoordinator: isCoordinator)
-        }
-        step(.view(view), observe)
+    private func refresh() async {
+        let daemon: DaemonView = await observe()
+        step(.view(reader.read(daemon)))
     }
 
-    private func readObjects(_ daemon: DaemonView, isCoordinator: Bool) {
-        guard view.cluster != nil else { return }
-        let report: Document? = daemon[StorageReport.key]
-        if exchange(&versions.report, with: report?.modRevision) != versions.report {
-            view.report = report.flatMap { StorageReport(configMap: $0.json) }
-        }
-        let resources: [Resource] =
-            [.storageClasses, .volumeAttachments]
-            + (isCoordinator ? [.persistentVolumeClaims, .persistentVolumes] : [])
-        let newest: [Revision] = resources.flatMap(daemon.snapshot.documents).map(\.modRevision)
-        hasVolumes = isCoordinator
-        guard exchange(&versions.objects, with: newest) != newest else { return }
-        view.objects.version += 1
-        (view.objects.classes, view.objects.attachments) = (
-            daemon.snapshot.all(), daemon.snapshot.all()
-        )
-        (view.objects.claims, view.objects.volumes) =
-            isCoordinator ? (daemon.snapshot.all(), daemon.snapshot.all()) : ([], [])
-    }
-
-    private func step(_ input: StorageInput, _ observe: @escaping Observe) {
+    private func step(_ input: StorageInput) {
         guard !isShuttingDown else { return }
         var out: Outbox<StorageEffect> = Outbox()
         core.step(input, at: .now, into: &out)
+        wakeup.signal(at: core.deadline)
         for effect in out.take() {
             switch effect {
-            case .perform(let ticket, let action): Task { await perform(ticket, action, observe) }
+            case .perform(let ticket, let action): Task { await perform(ticket, action) }
             case .progress(let progress):
                 log(progress.text, isFailure: progress.isFailure)
                 try? CephFiles.makeRunDirectory()
@@ -108,17 +65,15 @@ package actor StorageAgent {
         }
     }
 
-    private func perform(_ ticket: Ticket, _ action: StorageAction, _ observe: @escaping Observe)
-        async
-    {
+    private func perform(_ ticket: Ticket, _ action: StorageAction) async {
         let result: StorageResult
         do {
             result = .success(try await client.perform(action))
         } catch {
             result = .failure(StorageError(error))
         }
-        await refresh(observe)
-        step(.finished(ticket, result), observe)
+        await refresh()
+        step(.finished(ticket, result))
     }
 
     private func log(_ text: String, isFailure: Bool) {

@@ -1,4 +1,5 @@
 import Base
+import ClusterSetup
 import Foundation
 import HostFacts
 import HostNetwork

@@ -1,4 +1,5 @@
 import Base
+import ClusterSetup
 import Glibc
 import HostSystem
 import JSON
@@ -99,8 +100,7 @@ package struct VolumeArchive: Sendable {
             try await pack(path)
         }
         try output.sync()
-        try Folder.rename(draft, to: file, calls: DiskCalls())
-        try Folder.syncName(of: file)
+        try Folder.commit(draft, to: file)
     }
 
     private func replicated(_ volume: PersistentVolume, _ claim: VolumeClaim) -> ReplicatedVolume? {

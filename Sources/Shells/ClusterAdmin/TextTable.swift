@@ -26,7 +26,7 @@ struct MembersTable {
     init(_ members: JSON, isWide: Bool) {
         let narrow = ["NAME", "ADDRESS", "STATUS", "ROLE", "INCARNATION"]
         let wide = ["HEALTH", "RTT", "HEARD", "IN", "OUT", "BYTES-IN", "BYTES-OUT", "CERTIFICATE"]
-        var table = TextTable(isWide ? narrow + wide : narrow)
+        var table = TextTable((isWide ? narrow + wide : narrow) + ["VERSION"])
         for member in members.array ?? [] {
             func field(_ name: String) -> String {
                 member[name]?.string ?? member[name]?.integer.map(String.init) ?? "-"
@@ -45,7 +45,7 @@ struct MembersTable {
                     String(field("certificateExpiry").prefix(10)),
                 ]
             }
-            table.append(row)
+            table.append(row + [field("version")])
         }
         text = table.text
     }

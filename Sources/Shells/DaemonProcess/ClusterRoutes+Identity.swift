@@ -30,7 +30,7 @@ extension ClusterRoutes {
             throw malformedJoin
         }
         guard let view else { throw noAuthority }
-        try DaemonCore.joinToken(request.tokenID, in: view.snapshot, at: .now) {
+        try ServerCore.joinToken(request.tokenID, in: view.snapshot, at: .now) {
             isEqualInConstantTime($0, request.tokenSecret)
         }
         return request
@@ -67,17 +67,18 @@ extension ClusterRoutes {
             throw Self.malformedJoin
         }
         let isSecret: (String) -> Bool = { Self.isEqualInConstantTime($0, request.tokenSecret) }
-        let refusal = shell.core.refusal(
-            ofNewcomer: name, tokenID: request.tokenID, isUpgraded: request.version != nil,
+        let refusal = try shell.server.refusal(
+            ofNewcomer: name, tokenID: request.tokenID,
+            isUpgraded: Release(request.version).supports(.largeClusters),
             isTokenSecret: isSecret)
         if let refusal { throw refusal }
-        let secret: JSON = try DaemonCore.joinToken(
+        let secret: JSON = try ServerCore.joinToken(
             request.tokenID, in: shell.core.store.snapshot, at: .now, isSecret)
-        let token: Precondition = shell.core.unchanged(tokenID: request.tokenID)
+        let token: Precondition = try shell.server.unchanged(tokenID: request.tokenID)
         let (tls, mesh): (String, [UInt8]) = (request.publicKeyPEM, request.meshPublicKey)
         let certificate: MachineCertificate
         let change: IdentityRequest
-        if var profile = DaemonCore.workerProfile(ofToken: secret) {
+        if var profile = ServerCore.workerProfile(ofToken: secret) {
             guard let key = request.wireGuardKey, request.callback != nil else {
                 throw Self.unfitWorker
             }

@@ -170,7 +170,7 @@ package struct ClusterRoutes: Sendable {
             onLoop(exchange) { submit(.leave, to: $0, $1) { _ in Array("{}".utf8) } }
         case (.GET, Self.workersPath):
             onLoop(exchange) { shell in
-                if let obstacle = shell.core.workerObstacle { throw obstacle }
+                if let obstacle = try shell.server.workerObstacle { throw obstacle }
                 return Array("{}".utf8)
             }
         case (.GET, Self.keyringPath): onLoop(exchange) { try keyring(of: $0) }
@@ -241,7 +241,8 @@ package struct ClusterRoutes: Sendable {
 
     private func exportSnapshot(to exchange: HTTPExchange) {
         shell.eventLoop.execute {
-            let (store, metadata) = shell.assumeIsolated { $0.appliedState }
+            guard let (store, metadata) = shell.assumeIsolated({ $0.core.server?.appliedState })
+            else { return }
             exports.send(store, metadata, to: exchange)
         }
     }
@@ -249,18 +250,18 @@ package struct ClusterRoutes: Sendable {
     // MARK: Administration
 
     private func status(of shell: isolated DaemonShell) -> JSON {
-        let raft = shell.core.raft
+        let raft = shell.core.raftCore
         let counters = shell.sealer.counters
         return [
             "name": .string(configuration.name.text), "cluster": .string(clusterID),
             "raft": [
-                "role": .string(shell.isWorker ? "worker" : raft.role.rawValue),
+                "role": .string(raft?.role.rawValue ?? "worker"),
                 "server": shell.core.feedServer.map { .string($0.text) } ?? .null,
-                "leader": raft.leader.map { .string($0.text) } ?? .null,
-                "term": .integer(Int64(clamping: raft.term)),
-                "commitIndex": .integer(Int64(clamping: raft.commitIndex)),
-                "voters": .array(raft.membership.voters.map { .string($0.text) }),
-                "learners": .array(raft.membership.learners.map { .string($0.text) }),
+                "leader": raft?.leader.map { .string($0.text) } ?? .null,
+                "term": .integer(Int64(clamping: raft?.term ?? 0)),
+                "commitIndex": .integer(Int64(clamping: raft?.commitIndex ?? 0)),
+                "voters": .array(raft?.membership.voters.map { .string($0.text) } ?? []),
+                "learners": .array(raft?.membership.learners.map { .string($0.text) } ?? []),
             ],
             "store": [
                 "revision": .integer(Int64(clamping: shell.core.store.revision.number)),

@@ -65,8 +65,7 @@ struct CredentialWatch: Sendable {
         fchmod(side.descriptor, status.st_mode & 0o777)
         try side.write(Array(file.text.utf8))
         try side.sync()
-        try Folder.rename("\(path).new", to: path, calls: DiskCalls())
-        try Folder.syncName(of: path)
+        try Folder.commit("\(path).new", to: path)
         shell.logger.info("renewed \(path)")
     }
 
@@ -93,7 +92,7 @@ struct CredentialWatch: Sendable {
 }
 
 extension DaemonShell {
-    fileprivate var isLeaderless: Bool { (core.feedServer ?? core.raft.leader) == nil }
+    fileprivate var isLeaderless: Bool { core.upstream == nil }
 
     /// Nil while the Store may be outdated, or the clock is before the CA's creation.
     fileprivate var kubeconfigIssuer: CredentialWatch.Issuer? {

@@ -125,7 +125,7 @@ package struct DaemonRunner: Sendable {
         Task { await shell.snapshots.run() }
         Task { await shell.backups.run() }
         if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
-        Task { await shell.replicatedStorage.run { await shell.storageView(of: $0) } }
+        Task { await shell.replicatedStorage.run() }
     }
 
     /// A worker does without one that it cannot read, since a server sends it all again.

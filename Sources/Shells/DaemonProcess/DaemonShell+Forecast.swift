@@ -17,8 +17,10 @@ extension DaemonShell {
                 retryAfterSeconds: 1)
             return respond(ticket, .status(error))
         }
+        guard let query = core.server.map(FailoverQuery.init) else {
+            return respond(ticket, .status(.needsServer))
+        }
         forecastCount += 1
-        let query: FailoverQuery = FailoverQuery(core)
         scanThreads.submit { [self] _ in
             let response: APIResponse = query.response(about: node)
             eventLoop.execute {

@@ -53,7 +53,7 @@ extension DaemonShell {
             gossipWatchCount -= 1
             return watch.exchange.endStream()
         }
-        let leader: MachineName? = core.raft.leader
+        let leader: MachineName? = core.raftCore?.leader
         if watch.refresh <= now || watch.sequence != gossipHistory.sequence
             || watch.leader != leader
         {

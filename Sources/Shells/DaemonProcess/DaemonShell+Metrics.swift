@@ -52,7 +52,7 @@ extension DaemonShell {
         addReplicatedStorage(to: &text)
         dns.statistics.add(to: &text)
         snapshots.status.add(to: &text)
-        BackupAgent.addMetrics(storageView(of: []), to: &text)
+        BackupAgent.addMetrics(daemonView, to: &text)
         return text.text + ProcessMetrics().text
     }
 
@@ -153,23 +153,25 @@ extension DaemonShell {
     }
 
     private func addRaft(to text: inout MetricsText) {
-        let raft = core.raft
+        let raft = core.raftCore
         text.add(
             .gauge, "podmesh_raft_is_leader", "Whether this node is the Raft leader.",
-            raft.role == .leader ? 1 : 0)
+            raft?.role == .leader ? 1 : 0)
         text.add(
             .gauge, "podmesh_raft_has_leader", "Whether this node knows a Raft leader.",
-            raft.leader == nil ? 0 : 1)
-        text.add(.gauge, "podmesh_raft_term", "The current term.", raft.term)
-        text.add(.gauge, "podmesh_raft_commit_index", "The commit index.", raft.commitIndex)
-        text.add(.gauge, "podmesh_raft_applied_index", "The applied index.", raft.appliedIndex)
+            raft?.leader == nil ? 0 : 1)
+        text.add(.gauge, "podmesh_raft_term", "The current term.", raft?.term ?? 0)
+        text.add(.gauge, "podmesh_raft_commit_index", "The commit index.", raft?.commitIndex ?? 0)
         text.add(
-            .gauge, "podmesh_raft_last_index", "The last index of the Raft log.", raft.lastIndex)
+            .gauge, "podmesh_raft_applied_index", "The applied index.", raft?.appliedIndex ?? 0)
+        text.add(
+            .gauge, "podmesh_raft_last_index", "The last index of the Raft log.",
+            raft?.lastIndex ?? 0)
         text.add(
             .gauge, "podmesh_raft_members", "Raft members by role.",
             [
-                ([("role", "voter")], "\(raft.membership.voters.count)"),
-                ([("role", "learner")], "\(raft.membership.learners.count)"),
+                ([("role", "voter")], "\(raft?.membership.voters.count ?? 0)"),
+                ([("role", "learner")], "\(raft?.membership.learners.count ?? 0)"),
             ])
         text.add(
             .gauge, "podmesh_disk_syncs_pending", "WAL writes that are not durable yet.",
@@ -191,7 +193,8 @@ extension DaemonShell {
         text.add(
             .counter, "podmesh_controller_warnings_total",
             "Warning Events that this node recorded as leader, by reason.",
-            core.warningCounts.sorted { $0.key < $1.key }.map { ([("reason", $0)], "\($1)") })
+            (core.server?.warningCounts ?? [:]).sorted { $0.key < $1.key }
+                .map { ([("reason", $0)], "\($1)") })
     }
 
     private func addRequests(to text: inout MetricsText) {

@@ -11,6 +11,7 @@ import NodeConfiguration
 import NodeMetrics
 import PKI
 import Raft
+import ReplicatedStorage
 
 /// What is wrong with the running daemon. Each problem goes away with its cause.
 extension DaemonShell {
@@ -27,7 +28,7 @@ extension DaemonShell {
             "certificates": certificateProblems,
             "quorum": quorumProblems + voterProblems,
             "backup": snapshots.status.problems, "network": pathProblems,
-            "nftables": network.problems, "storage": StorageAgent.problems(storageReport),
+            "nftables": network.problems, "storage": StorageAgent.problems(daemonView.report),
         ]
     }
 
@@ -35,11 +36,13 @@ extension DaemonShell {
     var readinessProblems: [HostProblem] { diskProblems + fencingProblems + network.problems }
 
     var voterProblems: [HostProblem] {
-        VoterWarning.all(of: core).map { HostProblem($0.message, fix: $0.fix, isError: false) }
+        (core.server.map(VoterWarning.all) ?? [])
+            .map { HostProblem($0.message, fix: $0.fix, isError: false) }
     }
 
     private var diskProblems: [HostProblem] {
-        if core.raft.hasDiskFailed {
+        guard let raft = core.raftCore else { return [] }
+        if raft.hasDiskFailed {
             let cause: ShellError.Code? = walError.withLockedValue { $0?.code }
             return [
                 HostProblem(
@@ -47,7 +50,7 @@ extension DaemonShell {
                     fix: "free space or repair the disk; the daemon retries by itself")
             ]
         }
-        guard core.raft.diskDelay(at: .now) > .seconds(3) else { return [] }
+        guard raft.diskDelay(at: .now) > .seconds(3) else { return [] }
         return [HostProblem("the disk of the WAL is stalled", fix: "see dmesg and the disk's load")]
     }
 
@@ -74,8 +77,8 @@ extension DaemonShell {
     }
 
     private var quorumProblems: [HostProblem] {
-        guard core.raft.leader == nil else { return [] }
-        let voters: [MachineName] = core.raft.membership.voters
+        guard core.raftCore?.leader == nil else { return [] }
+        let voters: [MachineName] = core.raftCore?.membership.voters ?? []
         let names: String = voters.map(\.text).joined(separator: ", ")
         let fix: String
         if voters.isEmpty {

@@ -1,19 +1,14 @@
 import Base
-import Ceph
 import Daemon
-import Gossip
 import NodeMetrics
 import ReplicatedStorage
+import StoreViews
 
 extension DaemonShell {
-    func storageView(of members: [String]) -> DaemonView { DaemonView(core, members: members) }
-
-    var storageReport: StorageReport? {
-        storageView(of: core.gossip.sortedMembers.map(\.name.text)).report
-    }
+    var daemonView: DaemonView { core.daemonView }
 
     func addReplicatedStorage(to text: inout MetricsText) {
-        guard let report = storageReport else { return }
+        guard let report = daemonView.report else { return }
         text.add(
             .gauge, "podmesh_storage_health", "1 for the state that replicated storage is in.",
             StorageReport.Health.allCases.map {
@@ -27,7 +22,7 @@ extension DaemonShell {
         text.add(
             .gauge, "podmesh_storage_disk_read_errors",
             "Reads of a storage node's disk that failed or returned wrong bytes.",
-            (storageView(of: []).cluster?.members ?? []).map {
+            (daemonView.cluster?.members ?? []).map {
                 ([("node", $0.name), ("device", $0.device)], "\($0.readErrors)")
             })
     }

@@ -37,7 +37,8 @@ extension DaemonShell {
             return promise.futureResult.map { [self] report in
                 let name: String = machine.name.text
                 return (
-                    name, assumeIsolated { shell in report.map { shell.core.vetted($0, of: name) } }
+                    name,
+                    report.flatMap { assumeIsolated { $0.core.server }?.vetted($0, of: name) }
                 )
             }
         }

@@ -86,7 +86,9 @@ actor DaemonShell {
     var gossipHistory: GossipHistory = GossipHistory()
     var gossipWatchCount: Int = 0
     var forecastCount: Int = 0
-    lazy var replicatedStorage: StorageAgent = StorageAgent(configuration, logger)
+    lazy var replicatedStorage: StorageAgent = StorageAgent(configuration, logger) {
+        await self.daemonView
+    }
     lazy var snapshots: BackupWatch = BackupWatch(
         configuration, backupHost, clusterID: identity.clusterID)
     lazy var backups: BackupAgent = BackupAgent(configuration, backupHost)
@@ -119,6 +121,7 @@ actor DaemonShell {
     private var armedAt: Instant?
     private var lastWallTime = Instant.zero
     private var publishedView: UInt64?
+    private var signalledView: UInt64 = 0
 
     /// Timestamps of objects have whole seconds, so the calendar need not be read more often.
     private static let wallTimePeriod = Span.milliseconds(100)
@@ -266,6 +269,10 @@ actor DaemonShell {
         performEffects()
         core.settle(at: now, into: &outbox)
         performEffects()
+        if !isWorker, exchange(&signalledView, with: core.viewVersion) != signalledView {
+            replicatedStorage.wakeup.signal()
+            backups.wakeup.signal()
+        }
         arm(at: now)
         pacer.noteTurn(from: now, to: .now)
     }
@@ -340,6 +347,14 @@ actor DaemonShell {
         logger.warning(
             "rejected \(frame) and closed the connection", metadata: ["peer": "\(sender)"])
         channel.close(promise: nil)
+    }
+
+    /// For routes that a worker does not serve.
+    var server: ServerCore {
+        get throws(StatusError) {
+            guard let server = core.server else { throw .needsServer }
+            return server
+        }
     }
 
     func acceptStoreCalls() { calls = CallTable() }

@@ -17,13 +17,14 @@ struct KeyringReport {
     var json: JSON? {
         guard let keyring = core.identities.keyring else { return nil }
         let book = core.identities
+        let awaited: [MachineName] = core.server.map { book.awaited($0.identityView) } ?? []
         return [
             "generation": .integer(Int64(clamping: keyring.generation)),
             "phase": .string(keyring.phase.rawValue),
             "keepOldUntil": keyring.phase == .steady
                 ? .null : .string(keyring.keepOldUntil.rfc3339),
             "isHurried": .bool(keyring.isHurried),
-            "awaited": .array(book.awaited(core.identityView).map { .string($0.text) }),
+            "awaited": .array(awaited.map { .string($0.text) }),
             "storageKeys": .array(
                 storageKeys.entries.map { entry in
                     [

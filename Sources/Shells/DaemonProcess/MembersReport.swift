@@ -2,7 +2,10 @@ import Base
 import Daemon
 import Gossip
 import JSON
+import Objects
 import Raft
+import Store
+import StoreViews
 
 /// What `podmesh members --output json` shows: a list of objects whose members
 /// `docs/reference/cli.md` documents. Members may be added; none changes its meaning.
@@ -12,7 +15,8 @@ struct MembersReport {
     let traffic: (MachineName) -> PeerTraffic
 
     var json: JSON {
-        let names = Set(core.gossip.sortedMembers.map(\.name) + core.raft.membership.members)
+        let servers: [MachineName] = core.raftCore?.membership.members ?? []
+        let names = Set(core.gossip.sortedMembers.map(\.name) + servers)
         return .array(names.sorted().map(member))
     }
 
@@ -27,6 +31,7 @@ struct MembersReport {
             "address": known.map { .string($0.address.ip) } ?? .null,
             "status": known.map { .string("\($0.status)") } ?? "unknown",
             "role": .string(role(of: name)),
+            "version": version(of: name).map(JSON.string) ?? .null,
             "neverVote": .bool(known?.neverVotes ?? false),
             "incarnation": known.map { .integer(Int64(clamping: $0.incarnation)) } ?? .null,
             "isSelf": .bool(isSelf),
@@ -46,6 +51,15 @@ struct MembersReport {
         ]
     }
 
+    /// Before 0.15, only gossip tells it, and without the patch number.
+    private func version(of name: MachineName) -> String? {
+        if let old = core.gossip[name]?.release, !old.supports(.versionAnnotation) {
+            return old.description
+        }
+        return Node(core.store.snapshot[ObjectKey(.nodes, name: name.text)]?.object ?? [:])
+            .metadata.annotations[Node.versionAnnotation]
+    }
+
     private func seconds(since instant: Instant) -> JSON {
         .number(Double(max(0, (now - instant).milliseconds)) / 1_000)
     }
@@ -53,9 +67,10 @@ struct MembersReport {
     private func role(of name: MachineName) -> String {
         if core.identities.worker(name) != nil { return "worker" }
         // A worker does not know who votes.
-        if core.configuration.isWorker { return core.identities.isRemoved(name) ? "" : "server" }
-        let membership = core.raft.membership
-        if name == core.raft.leader { return "leader" }
+        guard let membership = core.raftCore?.membership else {
+            return core.identities.isRemoved(name) ? "" : "server"
+        }
+        if name == core.raftCore?.leader { return "leader" }
         if membership.voters.contains(name) { return "voter" }
         return membership.learners.contains(name) ? "learner" : ""
     }

@@ -1,5 +1,6 @@
 import Base
 import Ceph
+import ClusterSetup
 import Daemon
 import HostNetwork
 import HostSystem

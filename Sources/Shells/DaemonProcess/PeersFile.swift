@@ -9,16 +9,18 @@ package import PKI
 /// Remembers the members of the mesh on disk, so that a machine that starts again finds the
 /// others even when those it joined through are gone.
 package final class PeersFile: Sendable {
-    private let path: String
+    private static let name: String = "peers.json"
+    private let directory: String
     private let queue = DispatchQueue(label: "podmesh.peers")
     /// What is to be written; when many change at once, as in a large cluster that starts, only the
     /// last list is.
     private let waiting = NIOLockedValueBox<[GossipMember]?>(nil)
 
-    package init(dataDirectory: String) { path = dataDirectory + "/peers.json" }
+    package init(dataDirectory: String) { directory = dataDirectory }
 
     /// The members of the last run; none when the file is missing or unreadable.
     package func read() -> [IdentityDirectory.Seed] {
+        let path: String = "\(directory)/\(Self.name)"
         guard let data = try? Data(contentsOf: URL(fileURLWithPath: path)) else { return [] }
         return Self.seeds(in: Array(data)) ?? []
     }
@@ -31,12 +33,11 @@ package final class PeersFile: Sendable {
     /// Writes the live members in the background. Losing the file costs only time.
     func note(_ members: [GossipMember]) {
         waiting.withLockedValue { $0 = members }
-        queue.async { [waiting, path] in
+        queue.async { [waiting, directory] in
             guard let members = waiting.withLockedValue({ $0.take() }) else { return }
             let seeds = members.filter { $0.status != .left }.map(IdentityDirectory.Seed.init)
             guard let data = try? JSONEncoder().encode(seeds) else { return }
-            try? data.write(to: URL(fileURLWithPath: path), options: .atomic)
-            try? Folder.syncName(of: path)
+            try? Folder.replace(Self.name, in: directory, with: [Array(data)])
         }
     }
 }

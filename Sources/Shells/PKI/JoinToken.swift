@@ -64,7 +64,7 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
 
 extension JoinToken {
     /// Where the Store keeps the token.
-    package var key: Key { DaemonCore.key(ofToken: id) }
+    package var key: Key { ServerCore.key(ofToken: id) }
 
     /// The token as a document of the Store, for a cluster that has no API yet.
     package func storedDocument(expiry: WallTime, at now: WallTime) -> JSON {
@@ -93,7 +93,7 @@ extension JoinToken {
             ],
         ]
         guard let worker else { return secret }
-        secret["type"] = .string(DaemonCore.workerTokenType)
+        secret["type"] = .string(ServerCore.workerTokenType)
         secret[path: ["data", "node"]] = encoded(worker.json.text)
         return secret
     }

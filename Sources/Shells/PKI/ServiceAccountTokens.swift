@@ -16,18 +16,19 @@ package struct ServiceAccountTokens: Sendable {
         } catch {
             throw ShellError(.identity, "read the service-account key", underlying: "\(error)")
         }
-        keyID = Self.encode(Array(SHA256.hash(data: key.publicKey.derRepresentation)))
+        keyID = Base64.encodeForURL(Array(SHA256.hash(data: key.publicKey.derRepresentation)))
     }
 
     package static func makeKeyPEM() -> String { P256.Signing.PrivateKey().pemRepresentation }
 
     /// The token that carries these claims, given as JSON text.
     package func sign(claims: [UInt8]) throws(ShellError) -> String {
-        let header = Self.encode(Array(#"{"alg":"ES256","kid":"\#(keyID)","typ":"JWT"}"#.utf8))
-        let content = "\(header).\(Self.encode(claims))"
+        let header = Base64.encodeForURL(
+            Array(#"{"alg":"ES256","kid":"\#(keyID)","typ":"JWT"}"#.utf8))
+        let content = "\(header).\(Base64.encodeForURL(claims))"
         do {
             let signature = try key.signature(for: Data(content.utf8))
-            return "\(content).\(Self.encode(Array(signature.rawRepresentation)))"
+            return "\(content).\(Base64.encodeForURL(Array(signature.rawRepresentation)))"
         } catch {
             throw ShellError(.identity, "sign a service-account token", underlying: "\(error)")
         }
@@ -49,22 +50,12 @@ package struct ServiceAccountTokens: Sendable {
         let point = Array(key.publicKey.rawRepresentation)
         return [
             "use": "sig", "kty": "EC", "kid": .string(keyID), "crv": "P-256", "alg": "ES256",
-            "x": .string(Self.encode(Array(point.prefix(32)))),
-            "y": .string(Self.encode(Array(point.suffix(32)))),
+            "x": .string(Base64.encodeForURL(Array(point.prefix(32)))),
+            "y": .string(Base64.encodeForURL(Array(point.suffix(32)))),
         ]
     }
 
-    private static func encode(_ bytes: [UInt8]) -> String {
-        Data(bytes).base64EncodedString()
-            .replacingOccurrences(of: "+", with: "-")
-            .replacingOccurrences(of: "/", with: "_")
-            .replacingOccurrences(of: "=", with: "")
-    }
-
     package static func decode(_ text: some StringProtocol) -> [UInt8]? {
-        var padded = text.replacingOccurrences(of: "-", with: "+")
-            .replacingOccurrences(of: "_", with: "/")
-        while padded.utf8.count % 4 != 0 { padded += "=" }
-        return Data(base64Encoded: padded).map(Array.init)
+        Base64.decodeFromURL(String(text))
     }
 }

@@ -1,5 +1,5 @@
 import Base
-import ClusterAdmin
+import ClusterSetup
 import Foundation
 import NodeConfiguration
 
@@ -122,7 +122,9 @@ struct PodmeshServers: RaftServers {
         let configuration = try MachineConfiguration(contentsOf: config)
         var last = ""
         while watch.elapsedSeconds < 30 {
-            last = (try? await ClusterAdministration(configuration: configuration).status()) ?? last
+            let status: [UInt8]? = try? await AdministrationClient(configuration: configuration)
+                .get(AdministrationClient.statusPath)
+            if let status { last = String(decoding: status, as: UTF8.self) }
             if isReady(last.filter { !$0.isWhitespace }) { return }
             try await Task.sleep(for: .milliseconds(50))
         }

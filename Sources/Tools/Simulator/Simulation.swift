@@ -31,7 +31,8 @@ package struct Simulation {
     private func run(isTraceKept: Bool) -> SimulationReport {
         var random = Random(seed: seed ^ 0x5EED)
         let plan = FaultPlan(random: &random, machines: machines, length: length)
-        let workers: Int = seed % 3 == 0 ? 1 + random.below(3) : 0
+        let features: [SimulatedFeature] = SimulatedFeature.all(of: seed)
+        let workers: Int = features.contains(.workers) ? 1 + random.below(3) : 0
         let world = World(
             seed: seed, machines: plan.machinesAtStart, workers: workers, plan: plan,
             isTraceKept: isTraceKept)
@@ -47,14 +48,15 @@ package struct Simulation {
         }
         if problem == nil {
             cluster.startLoad()
-            if seed % 2 == 1 { cluster.startLoadBalancers() }
+            if features.contains(.loadBalancers) { cluster.startLoadBalancers() }
             cluster.startLocalDataLoad()
-            // Not drawn from the seed's numbers, so that the other seeds keep their traces.
-            if seed % 4 == 2 {
+            if features.contains(.csiVolumes) {
                 cluster.startVolumeLoad(trouble: random.fraction() * 0.25)
                 cluster.moveVolumes()
             }
             if workers > 0 { cluster.startSecretLoad() }
+            if features.contains(.replicatedStorage) { cluster.enableStorage() }
+            if features.contains(.backups) { cluster.enableBackups() }
             for liar in world.workers where random.chance(0.4) {
                 let span: Span = random.span(from: .seconds(1), to: .seconds(6))
                 world.schedule(
@@ -84,6 +86,6 @@ package struct Simulation {
         let wrong =
             Convergence(cluster.world).storeDifference() ?? cluster.world.unexplained()
         if let wrong { cluster.world.fail(wrong) }
-        return nil
+        return cluster.settleAgents()
     }
 }

@@ -83,7 +83,8 @@ package struct SimulationResult: Sendable {
 
 /// The sum of many runs.
 package struct SimulationTotals: Sendable {
-    package private(set) var runs = 0
+    package private(set) var tasks: [SimulationTask] = []
+    package var runs: Int { tasks.count }
     package private(set) var seasons = 0
     package private(set) var steps = 0
     /// Runs with a part of their history that nobody could judge.
@@ -94,7 +95,7 @@ package struct SimulationTotals: Sendable {
     package init() {}
 
     package mutating func add(_ result: SimulationResult) {
-        runs += 1
+        tasks.append(result.task)
         if result.task.length == .season { seasons += 1 }
         steps += result.steps
         if result.undecidedHistories > 0 { undecided.append(result.task) }

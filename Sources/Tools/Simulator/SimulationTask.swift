@@ -39,15 +39,14 @@ package struct SimulationTask: Sendable, Hashable {
     package static let machinesMax = 50
 }
 
-/// The seeds of a budget: two seasons after each storm, most of three machines.
+/// The seeds of a budget: two seasons for each storm, most of three machines.
 package struct SimulationSchedule: Sendable {
     private var next: UInt64
-    private var count = 0
     private let length: SimulationLength?
     private let machines: Int?
 
     /// - Parameters:
-    ///   - length: of every run; nil for storms and seasons in turns.
+    ///   - length: of every run; nil for a mix of storms and seasons.
     ///   - machines: of every run; nil for three in six of ten, one in three, and five in one.
     package init(firstSeed: UInt64, length: SimulationLength? = nil, machines: Int? = nil) {
         next = firstSeed
@@ -56,20 +55,14 @@ package struct SimulationSchedule: Sendable {
     }
 
     package mutating func take() -> SimulationTask {
-        defer {
-            next &+= 1
-            count += 1
-        }
-        // Coprime, so that all lengths meet all sizes.
-        let length = length ?? (count % 3 == 0 ? .storm : .season)
-        let size = [3, 3, 1, 3, 5, 3, 1, 3, 3, 1][count % 10]
+        defer { next &+= 1 }
+        var random: Random = Random(seed: next ^ 0x7A5C)
+        let size = [3, 3, 1, 3, 5, 3, 1, 3, 3, 1][random.below(10)]
+        let length = length ?? (random.below(3) == 0 ? .storm : .season)
         return SimulationTask(seed: next, length: length, machines: machines ?? size)
     }
 
     /// Begins anew with other seeds. What a seed does must not depend on how many others ended in
     /// time before it.
-    package mutating func begin(from seed: UInt64) {
-        next = seed
-        count = 0
-    }
+    package mutating func begin(from seed: UInt64) { next = seed }
 }

@@ -85,6 +85,10 @@ final class SimulationPool: @unchecked Sendable {
             print("linearizability check inconclusive (too many orderings): \(task.command)")
         }
         print("\(totals.runs) runs: no rule was broken")
+        if case let pairs = SimulatedFeature.pairs(missingFrom: totals.tasks), !pairs.isEmpty {
+            print("no run had \(pairs.joined(separator: ", "))")
+            return Self.tooFewHours
+        }
         guard let wanted = budget.hours, hours < wanted else { return 0 }
         print("simulated fewer than the requested \(wanted) cluster-hours")
         return Self.tooFewHours

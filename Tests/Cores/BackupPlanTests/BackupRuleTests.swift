@@ -130,13 +130,17 @@ import Testing
         #expect(status.contains("shrunk"))
     }
 
-    @Test mutating func `a volume that was rolled back warns until it is restored`() throws {
+    @Test(arguments: [false, true])
+    mutating func `a volume that was rolled back warns until it is restored`(isCut: Bool) throws {
         keepOnlyTheLast()
         let (data, stamp) = (world.data, world.stamps[files])
         world.data[files] = "files 2"
         pass(days: 1)
         let time = world.wall
         (world.data, world.stamps[files]) = (data, stamp)
+        world.cutsAfterSave = isCut
+        pass(days: 1)
+        world.cutsAfterSave = false
         pass(days: 3)
         #expect(status.contains("older copy"))
         let request = try world.restoreRequest("files", until: time)
@@ -308,6 +312,32 @@ import Testing
         #expect(try chosen() == "files 2" && world.repository.contents.contains("files 1"))
         #expect(Set(world.backups.map(\.label.series)).count == 3)
         #expect(throws: StorageError.self) { try world.restoreCluster() }
+    }
+
+    @Test mutating func `a cluster restore asks if only a clone has written since`() throws {
+        let time = world.wall
+        var clone = world.cloned()
+        clone.address = "10.0.0.9"
+        world.share(with: &clone) { $0.settle(afterHours: 24) }
+        let error = #expect(throws: StorageError.self) { try world.restoreCluster() }
+        #expect(error?.description.contains("@10.0.0.9 since") == true)
+        let origin = try ClusterRestorePlan.choose(among: world.backups, BackupChoice(until: time))
+        #expect(origin.time <= time)
+        try world.restoreCluster(series: series)
+    }
+
+    @Test mutating func `a copy that 0.16 has restored does not outrank the original`() throws {
+        var copy = world.cloned()
+        (copy.revision, copy.data[files]) = (copy.revision + 1_000_000_000, "the copy's")
+        copy.request(.cluster, .claim(files))
+        world.share(with: &copy) { $0.settle() }
+        #expect(try chosen() == "files 1" && world.repository.contents.contains("the copy's"))
+        let error = #expect(throws: StorageError.self) { try world.restoreCluster() }
+        #expect(error?.description.contains("successor of \(series).0") == true)
+        world.data = [:]
+        try world.restoreCluster(series: "\(series).0")
+        world.settle()
+        #expect(world.data[files] == "files 1")
     }
 
     @Test mutating func `a restored cluster prefers the series that it came from`() throws {

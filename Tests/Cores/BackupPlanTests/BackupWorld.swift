@@ -50,7 +50,8 @@ struct BackupWorld {
     private(set) var creationCount = 0
     private(set) var objects = BackupObjects()
     private var store: [ObjectKey: JSON] = [:]
-    private var revision = 0
+    var revision = 0
+    var address = "10.0.0.1"
     private var isBatching = false
 
     init(seed: UInt64 = 1) {
@@ -329,6 +330,7 @@ struct BackupWorld {
 
     private func view(of name: String) -> BackupView {
         var view = BackupView()
+        view.address = address
         view.wall = wall + (members[name]?.clockError ?? .zero)
         view.alive = Set(names.filter { members[$0]?.core != nil }).subtracting(silent).union([name]
         )
@@ -434,7 +436,7 @@ struct BackupWorld {
             return .failure(StorageError("the volume is missing"))
         }
         #expect(contents != "half")
-        let stamp = stamps.updateValue(label.run, forKey: label.uid)
+        if !options.isOlderCopy(stamps[label.uid]) { stamps[label.uid] = label.run }
         let isFlawed = unreadable.contains(claim?.name ?? "")
         let isTorn = tears[claim?.name ?? ""].map {
             options.attempt <= $0 || options.pauseMax == .zero
@@ -444,7 +446,7 @@ struct BackupWorld {
             at: view(of: name).wall, &random)
         held[id] = contents
         var saved = SavedBackup(id: id, size: Int64(contents.count))
-        if claim != nil { (saved.stampBefore, saved.stampAfter) = (stamp, label.run) }
+        if claim != nil { saved.stamp = stamps[label.uid] }
         if isFlawed { saved.flaw = "cannot read a file" }
         if isTorn == true {
             saved.tear = options.pauseMax == .zero ? .noPause("declined") : .changed

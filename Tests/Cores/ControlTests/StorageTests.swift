@@ -335,6 +335,27 @@ import Testing
         #expect(node(of: "web", harness) == "machine-3")
     }
 
+    @Test(arguments: [1, 11] as [Int64])
+    func `an idle volume of an earlier version is adopted once`(minutes: Int64) throws {
+        var harness = ControlHarness.cluster()
+        harness.user { api in
+            let rules: JSON = ["volumeBindingMode": "Immediate"]
+            api.must(.create(.storageClasses, storageClass("ssd", "podmesh.io/local", rules)))
+            api.must(.create(.persistentVolumeClaims, claim("data", ["storageClassName": "ssd"])))
+        }
+        harness.run(for: .minutes(minutes))
+        let name = try #require(harness.api[key("data")]?["spec"]?["volumeName"]?.string)
+        let volume = ObjectKey(.persistentVolumes, name: name)
+        func isUsed(without annotation: String) -> Bool {
+            let patch: JSON = ["metadata": ["annotations": [annotation: .null]]]
+            harness.user { $0.must(.patch(volume, patch)) }
+            harness.settle()
+            return harness.api[volume]?["metadata"]?["annotations"]?["podmesh.io/created"] != nil
+        }
+        #expect(isUsed(without: "podmesh.io/tracked") == (minutes > 10))
+        #expect(!isUsed(without: "podmesh.io/created"))
+    }
+
     @Test func `a volume that is kept for a claim must be enough for it`() {
         var harness = ControlHarness.cluster()
         let reserved: JSON = ["claimRef": ["namespace": "default", "name": "data"]]

@@ -13,6 +13,7 @@ import Testing
         var keeper: ConnectionKeeper
         var now = Instant.zero
         var isHeard = true
+        var hasQuorum = true
         var lastHeard = Instant.zero
         var sweeps: [ConnectionSweep] = []
         let run: String?
@@ -51,7 +52,7 @@ import Testing
             for _ in 0..<Int(seconds * 10) {
                 now = now + .milliseconds(100)
                 if isHeard { lastHeard = now }
-                keeper.noteContact(now, at: now)
+                if hasQuorum { keeper.noteContact(now, at: now) }
                 guard let deadline = keeper.deadline, deadline <= now else { continue }
                 let heard = lastHeard
                 if let sweep = keeper.wake(at: now, lastHeard: { _ in heard }) {
@@ -72,6 +73,18 @@ import Testing
         #expect(node.resets == ["10.244.2.7"])
         node.pass(30)
         #expect(node.sweeps.last == ConnectionSweep() && node.keeper.deadline == nil)
+    }
+
+    @Test func `a node without a quorum resets nothing until it has one`() throws {
+        var node = try Survivor()
+        node.see(.failed)
+        node.giveUp(["10.244.2.7"])
+        node.hasQuorum = false
+        node.pass(4)
+        #expect(node.resets.isEmpty)
+        node.hasQuorum = true
+        node.pass(4)
+        #expect(node.resets == ["10.244.2.7"])
     }
 
     @Test func `a verdict reaches only the Pod addresses of its node`() throws {

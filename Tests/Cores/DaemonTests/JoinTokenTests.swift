@@ -23,7 +23,9 @@ import Testing
         machine.request(.post, secrets, body: token)
         if isDeleted { machine.request(.delete, "\(secrets)/bootstrap-token-abcdef") }
         let name = try #require(MachineName("machine-2"))
-        let rejection = machine.core.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in true }
+        let rejection = machine.core.asServer.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in
+            true
+        }
         #expect(rejection?.code == code)
     }
 

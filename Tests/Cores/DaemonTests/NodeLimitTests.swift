@@ -21,7 +21,9 @@ import Testing
             """
         machine.request(.post, "/api/v1/namespaces/kube-system/secrets", body: token)
         let name = try #require(MachineName("machine-2"))
-        let rejection = machine.core.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in true }
+        let rejection = machine.core.asServer.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in
+            true
+        }
         #expect(rejection?.code == code)
     }
 
@@ -45,7 +47,7 @@ import Testing
         var machine = try OneMachine { $0.limits.membersBesideOldNodesMax = 2 }
         try meet(2, isOld: true, on: &machine)
         #expect(
-            machine.core.limitRejection(of: try name(3))?.message
+            machine.core.asServer.limitRejection(of: try name(3))?.message
                 == "version 0.13 supports at most 2 nodes, and node \"machine-2\" is not known to "
                 + "run a later one; upgrade or remove it")
         machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-3"}}"#)
@@ -54,13 +56,13 @@ import Testing
         #expect(machine.core.warningCounts["NodeLimitReached"] == 1)
         try meet(2, isOld: false, on: &machine)
         #expect(machine.core.raft.membership.learners == [try name(2), try name(3)])
-        #expect(machine.core.limitRejection(of: try name(4)) == nil)
+        #expect(machine.core.asServer.limitRejection(of: try name(4)) == nil)
     }
 
     @Test func `a cluster beyond the old limit takes no old node, and still takes others`() throws {
         var machine = try OneMachine { $0.limits.membersBesideOldNodesMax = 1 }
         #expect(
-            machine.core.limitRejection(of: try name(2), isUpgraded: false)?.message
+            machine.core.asServer.limitRejection(of: try name(2), isUpgraded: false)?.message
                 == "version 0.13 supports at most 1 nodes; upgrade podmesh on this node")
         try meet(2, isOld: true, on: &machine)
         try meet(3, isOld: false, on: &machine)
@@ -70,9 +72,9 @@ import Testing
     @Test func `a node that would get no Pod addresses cannot join`() throws {
         let pods = try #require(IPv4Network("10.244.0.0/23"))
         var machine = try OneMachine { $0.control.clusterCIDR = pods }
-        #expect(machine.core.limitRejection(of: try name(2)) == nil)
+        #expect(machine.core.asServer.limitRejection(of: try name(2)) == nil)
         try meet(2, isOld: false, on: &machine)
-        let message = machine.core.limitRejection(of: try name(3))?.message
+        let message = machine.core.asServer.limitRejection(of: try name(3))?.message
         #expect(message?.hasPrefix("network.podCIDR 10.244.0.0/23 has Pod addresses for 2") == true)
     }
 
@@ -83,7 +85,7 @@ import Testing
             serial: 1, authority: "1", issuedAt: wall, expiry: wall + .minutes(60))
         let record = MachineRecord(name: try name(2), certified: certified, vaultKey: [1])
         machine.give(.bootstrap([.put(MachineRecord.key(of: record.name), record.document.bytes)]))
-        let token = Precondition.absent(DaemonCore.key(ofToken: "none"))
+        let token = Precondition.absent(ServerCore.key(ofToken: "none"))
         machine.give(
             .identity(
                 Ticket(1), .admit(try name(3), certified, vaultKey: [1], boxes: [:], token: token)))
@@ -91,8 +93,8 @@ import Testing
             machine.identityRefusals[Ticket(1)]?.message
                 == "the cluster has reached its limit of 2 nodes; remove one with "
                 + "\"podmesh members remove\"")
-        #expect(machine.core.limitRejection(of: try name(2)) == nil)
+        #expect(machine.core.asServer.limitRejection(of: try name(2)) == nil)
         machine.give(.wallTime(wall + .minutes(10)))
-        #expect(machine.core.limitRejection(of: try name(3)) == nil)
+        #expect(machine.core.asServer.limitRejection(of: try name(3)) == nil)
     }
 }

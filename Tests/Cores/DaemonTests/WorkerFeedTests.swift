@@ -7,6 +7,7 @@ import Kubelet
 import Objects
 import Raft
 import Store
+import StoreViews
 import Testing
 
 /// A server, and the test in the part of its worker `edge`.

@@ -35,6 +35,7 @@ def members_tell_how_each_one_is():
             expect(one["isSelf"] or one[f"bytes{way}"] > one[f"datagrams{way}"] > 0, one)
     table = FIRST.run("podmesh members --output wide").splitlines()
     expect(re.search("INCARNATION.*HEALTH.*RTT", table[0]), table)
+    expect(table[0].endswith("VERSION") and re.search(r" 0\.\d+\.\d+$", table[1]), table)
     expect([row.split()[0] for row in table[1:]] == NAMES, table)
 
 

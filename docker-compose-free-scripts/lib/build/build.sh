@@ -41,6 +41,7 @@ condense() {
     while IFS= read -r line || [ -n "$line" ]; do
         case $line in
         *"dependency '"*"' is not used by any target"*) continue ;;
+        "warning: 'swift-async-algorithms': found"* | */NNNN-async-streaming.md) continue ;;
         \[[0-9]*/[0-9]*\]* | Fetch* | Comput* | "Creating working copy"* | "Working copy"*)
             now=$(date +%s)
             [ -t 1 ] || [ "$now" -ge "$due" ] || continue

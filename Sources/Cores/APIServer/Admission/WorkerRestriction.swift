@@ -76,7 +76,7 @@ struct WorkerRestriction {
         {
             return "use another WireGuard key than it has joined with"
         }
-        if annotated.contains(Node.versionAnnotation), !node.runs(atLeast: [0, 16]) {
+        if annotated.contains(Node.versionAnnotation), !node.release.supports(.workers) {
             return "claim a version without workers"
         }
         if old == nil, !new.finalizers.isEmpty || !new.ownerReferences.isEmpty {

@@ -90,10 +90,8 @@ package final class TokenClaims: Sendable, Equatable {
             let token = secret["data"]?["token"]?.string.flatMap({ Base.Base64.decode($0) })
         else { return false }
         // The claims are the second of its three parts, in the alphabet of RFC 4648 §5.
-        let spelled = Base.Base64.encode(text).filter { $0 != "=" }
-            .map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 }
         let parts = String(decoding: token, as: UTF8.self).splitBytes(separator: ".")
-        return parts.count == 3 && parts[1].elementsEqual(spelled)
+        return parts.count == 3 && parts[1].elementsEqual(Base64.encodeForURL(text))
     }
 
     private static func content(of claims: JSON) -> Content? {

@@ -156,7 +156,7 @@ struct ProtobufDecoder {
         case .map:
             throw DecodeError(expected: "no map in a list or map", offset: part.offset)
         case .string, .choice: return .string(try part.text)
-        case .bytes: return .string(Base64Text.standard(Array(try part.bytes)))
+        case .bytes: return .string(Base64.encode(Array(try part.bytes)))
         case .boolean: return .bool(try part.varint != 0)
         case .integer(.int32, _):
             return .integer(Int64(Int32(truncatingIfNeeded: try part.varint)))

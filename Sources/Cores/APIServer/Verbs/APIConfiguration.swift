@@ -18,7 +18,8 @@ package struct APIConfiguration: Sendable {
     package var limits: APILimits
     /// In which CronJobs may name their schedules.
     package var zones: TimeZones
-    package var isWorker: Bool = false
+    /// As on a worker: only streams and the pages of the node itself are served.
+    package var hasPartialStore: Bool = false
 
     package init(
         serviceNetwork: IPv4Network, nodePorts: ClosedRange<Int> = 30_000...32_767,

@@ -25,7 +25,7 @@ extension APICore {
         {
             try Self.checkTimeout(timeout)
         }
-        if configuration.isWorker, !Self.isServedByWorkers(request, target) {
+        if configuration.hasPartialStore, !Self.isServedByWorkers(request, target) {
             throw StatusError.needsServer
         }
         // An administrator may do everything, so nobody need know what it is.

@@ -28,6 +28,9 @@ package struct ClusterRestorePlan: Sendable {
         guard let chosen = try snapshots.choose(choice, ledger) else {
             throw StorageError("the repository has no backup of a cluster\(choice.text)")
         }
+        if choice.series == nil, choice.limit == nil {
+            try all.checkWriters(of: chosen.label.series)
+        }
         return chosen
     }
 
@@ -87,6 +90,7 @@ package struct ClusterRestorePlan: Sendable {
             if hasBackup { json = target.claim.unbound.json }
             // Without a backup, lifting the hold lets it start empty.
             volume.json["metadata"]?["annotations"]?[LocalProvisioner.createdAnnotation] = .none
+            volume.json["metadata"]?["annotations"]?[LocalProvisioner.trackedAnnotation] = "true"
             changes.append((volume.key, hasBackup ? .none : .some(volume.json)))
         }
         json["metadata"]?["annotations"]?["volume.kubernetes.io/selected-node"] = .none

@@ -43,7 +43,7 @@ package struct RestoreRequest: Sendable {
         _ source: ObjectKey, as name: String?, _ choice: BackupChoice, from all: [StoredBackup],
         _ objects: BackupObjects, classes: [StorageClass], on node: String
     ) throws(StorageError) {
-        if let old = objects.nodes.first(where: { !$0.supportsBackups }) {
+        if let old = objects.nodes.first(where: { !$0.release.supports(.backups) }) {
             throw StorageError("a restore needs podmesh 0.16 on all nodes; upgrade \(old.name)")
         }
         let title: String = "\(source.namespace)/\(source.name)"

@@ -17,7 +17,8 @@ package struct RestoreSources: Sendable {
     ) {
         (self.origin, self.ledger, self.limit) = (origin, ledger, limit)
         lineage = ledger?.lineage ?? [origin.label.series]
-        byTitle = Dictionary(grouping: all.without(ledger?.discarded ?? []), by: \.label.title)
+        let own: [StoredBackup] = all.filter { ledger?.isOfRestoredCopy($0) != true }
+        byTitle = Dictionary(grouping: own.without(ledger?.discarded ?? []), by: \.label.title)
     }
 
     package func backup(of claim: VolumeClaim) -> StoredBackup? {

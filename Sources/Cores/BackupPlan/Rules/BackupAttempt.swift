@@ -16,8 +16,18 @@ package struct SaveOptions: Sendable, Equatable {
     package var since: Int64?
     /// Also reads the files that have not changed since the last backup.
     package var readsAllFiles: Bool = false
+    /// The volume's last backup, and the start of each later series. Empty before the first.
+    var expectedRuns: [String] = []
 
     package init() {}
+
+    /// Whether a volume with this stamp has missed its last backup. It then keeps the stamp, which
+    /// is the only evidence until the ledger has the warning.
+    package func isOlderCopy(_ stamp: String?) -> Bool {
+        !expectedRuns.isEmpty
+            && !VolumeState(hasData: true, stamp: stamp, spareBytes: 0)
+                .hasSurvived(since: expectedRuns, isStamped: false)
+    }
 }
 
 /// A snapshot that restic has written. It counts only once it has a ``BackupReceipt``.
@@ -38,9 +48,8 @@ package struct SavedBackup: Sendable, Equatable {
     /// In nanoseconds, by the clock of the volume's file system.
     package var start: Int64?
     package var pause: Span?
-    /// The ``VolumeState/stamp`` of a local volume before and after it.
-    package var stampBefore: String?
-    package var stampAfter: String?
+    /// The ``VolumeState/stamp`` of a local volume afterwards.
+    package var stamp: String?
 
     package init(id: String, size: Int64) { (self.id, self.size) = (id, size) }
 }
@@ -61,6 +70,9 @@ struct BackupAttempt: Sendable {
             options.pauseMax = .seconds(Int64(settings[.pauseSeconds]))
         }
         options.readsAllFiles = ledger.damage != nil
+        if let stamp = target.flatMap({ ledger[.claim($0.claim.uid)]?.stamp }), !stamp.isEmpty {
+            options.expectedRuns = VolumeState.runs(from: stamp, in: ledger.lineage)
+        }
     }
 
     /// - Parameter users: the Pods that have the PVC.
@@ -78,9 +90,7 @@ struct BackupAttempt: Sendable {
 
     /// Returns whether to try again.
     mutating func onSaved(_ backup: SavedBackup) -> Bool {
-        let stamp: String? = (saved ?? backup).stampBefore
         saved = backup
-        saved?.stampBefore = stamp
         guard backup.flaw == nil, backup.tear == .changed, options.attempt < Self.countMax
         else { return false }
         options.attempt += 1

@@ -32,15 +32,6 @@ package struct VolumeState: Sendable, Equatable {
     }
 }
 
-extension BackupRecord {
-    /// The same rule for a backup: whether a volume with this stamp has missed the last one.
-    func isNewer(than found: String?, in ledger: BackupLedger) -> Bool {
-        guard !stamp.isEmpty else { return false }
-        return !VolumeState(hasData: true, stamp: found, spareBytes: 0)
-            .hasSurvived(since: VolumeState.runs(from: stamp, in: ledger.lineage), isStamped: false)
-    }
-}
-
 package struct RestoreOptions: Sendable, Equatable {
     /// restic's short ID of the backup.
     package let id: String

@@ -2,6 +2,7 @@ package import Base
 package import JSON
 import Objects
 package import ReplicatedStorage
+import Store
 
 /// The rule that copies of a cluster keep out of each other's backups. Each writes and prunes a
 /// series of its own, and a rehearsal writes nothing.
@@ -22,9 +23,16 @@ extension BackupLedger {
             || backups.without(unusable).contains(where: isForeign)
     }
 
+    /// Whether a copy that version 0.16 has restored from this cluster's snapshot has made it.
+    func isOfRestoredCopy(_ backup: StoredBackup) -> Bool {
+        backup.label.series == series
+            && backup.label.era > version / StoreCore.revisionsSkippedByRestore
+    }
+
     /// Whether it is in this cluster's series, but newer than all that this cluster has saved.
     func isForeign(_ backup: StoredBackup) -> Bool {
         let label: BackupLabel = backup.label
+        if isOfRestoredCopy(backup) { return true }
         guard label.series == series, backup.receipt != nil else { return false }
         guard let record = self[label.uid.isEmpty ? .cluster : .claim(label.uid)], record.order > 0
         else { return label.order > version }
@@ -69,19 +77,43 @@ extension [StoredBackup] {
         -> StoredBackup?
     {
         let limit: WallTime? = choice.limit
-        if let series = choice.series { return newest(in: [series], until: limit) }
-        if let own = newest(in: ledger?.lineage ?? [], until: limit) { return own }
-        let each: [StoredBackup] = Set(map(\.label.series)).sorted()
-            .compactMap { newest(in: [$0], until: limit) }
+        let lineage: [String] = choice.series.map { [$0] } ?? ledger?.lineage ?? []
+        let nearest: StoredBackup? = filter { ledger?.isOfRestoredCopy($0) != true }
+            .newest(in: lineage, until: limit)
+        if let nearest, nearest.label.series == ledger?.series { return nearest }
+        let name: String? = nearest?.label.series ?? choice.series
+        let each: [StoredBackup] = Dictionary(grouping: self, by: \.label.branch)
+            .filter { [nil, $0, $1[0].label.series].contains(name) }
+            .compactMap { $1.newest(in: [$1[0].label.series], until: limit) }
         guard each.count > 1 else { return each.first }
-        let lines: [String] = each.sorted { $0.time < $1.time }.map { backup in
+        let lines: [String] = each.sorted { ($0.time, $0.id) < ($1.time, $1.id) }.map { backup in
             let label: BackupLabel = backup.label
-            return "\n    \(label.series), until \(backup.time.rfc3339)"
-                + (label.writer.map { ", written by \($0)" } ?? "")
-                + (label.parentSeries.map { ", a copy or successor of \($0)" } ?? "")
+            let alike: [BackupLabel] = each.map(\.label).filter { $0.series == label.series }
+            let parent: String? = alike.first { $0.era + 1 == label.era }?.branch
+            return "\n    \(alike.count > 1 ? label.branch : label.series), "
+                + "until \(backup.time.rfc3339)" + (label.writer.map { ", written by \($0)" } ?? "")
+                + ((parent ?? label.parentSeries).map { ", a copy or successor of \($0)" } ?? "")
         }
         throw StorageError(
             "the repository has backups of several clusters; choose one with --series:"
                 + lines.joined())
+    }
+
+    /// Throws if a node has written the series from two addresses. Only the user knows whether it
+    /// has moved, or whether a clone has written and the original has not run since.
+    func checkWriters(of series: String) throws(StorageError) {
+        let own: [StoredBackup] = filter { $0.label.series == series }
+            .sorted { $0.label.order > $1.label.order }
+        var later: [Substring: String] = [:]
+        for backup in own {
+            guard let writer = backup.label.writer,
+                let next = later.updateValue(writer, forKey: writer.prefix(beforeByte: "@")),
+                next != writer
+            else { continue }
+            throw StorageError(
+                "\(writer) has written backups until \(backup.time.rfc3339), and \(next) since; if "
+                    + "that is the same node, add --series \(series); if it is a clone, add --at "
+                    + "with a time before it first ran")
+        }
     }
 }

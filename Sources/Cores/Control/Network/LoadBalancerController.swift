@@ -68,7 +68,8 @@ enum LoadBalancerController: Controller {
             return true
         }
         // An older leader would never remove it.
-        guard service.isManaged, state.sortedNodes.allSatisfy({ $0.version != nil })
+        guard service.isManaged,
+            state.sortedNodes.allSatisfy({ $0.release.supports(.serviceFinalizer) })
         else { return false }
         result.propose(.addFinalizer(finalizer, to: record), why: "it is served")
         return true

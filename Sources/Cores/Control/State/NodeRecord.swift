@@ -1,4 +1,5 @@
 import APISchema
+import Base
 import JSON
 package import Objects
 
@@ -28,8 +29,7 @@ package struct NodeRecord: Sendable, Equatable {
     /// Its daemon has announced a restart, which extends the leases of its Pods.
     let isRestarting: Bool
     let hasWatchdog: Bool
-    /// See ``Node/versionAnnotation``.
-    let version: String?
+    let release: Release
     /// Where it creates local volumes.
     let localDirectory: String
 
@@ -45,7 +45,7 @@ package struct NodeRecord: Sendable, Equatable {
         taints = node.taints
         isRestarting = node.restartNotice != nil
         hasWatchdog = node.hasWatchdog
-        version = node.metadata.annotations[Node.versionAnnotation]
+        release = node.release
         localDirectory = LocalProvisioner.directory(of: node)
         isUnschedulable = node.isUnschedulable
         let quantities = node.allocatable

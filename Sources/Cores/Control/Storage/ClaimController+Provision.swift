@@ -82,7 +82,8 @@ extension ClaimController {
             "metadata": [
                 "name": .string(name),
                 "annotations": [
-                    LocalProvisioner.provisionedBy: .string(LocalProvisioner.name)
+                    LocalProvisioner.provisionedBy: .string(LocalProvisioner.name),
+                    LocalProvisioner.trackedAnnotation: "true",
                 ],
             ],
             "spec": spec,

@@ -8,6 +8,7 @@ package enum VolumeUseController: Controller {
     package static func keys(
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
+        if change.key.resource == .persistentVolumes { return [change.key] }
         guard change.key.resource == .pods, state.pod(change.key)?.claims.isEmpty == false
         else { return [] }
         return [change.key]
@@ -16,6 +17,7 @@ package enum VolumeUseController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
+        guard key.resource == .pods else { return adopt(key, in: state, at: context.wall) }
         guard let pod = state.pod(key) else { return .nothing }
         var result: Reconciliation = Reconciliation()
         for claim in pod.claims.compactMap(state.claim) {
@@ -30,6 +32,26 @@ package enum VolumeUseController: Controller {
                     volume.key, ["metadata": ["uid": .string(volume.uid), "annotations": mark]]),
                 why: "a Pod has used it")
         }
+        return result
+    }
+
+    /// A volume from before version 0.17 was provisioned for a Pod that had been scheduled. So it
+    /// counts as used, unless that Pod may still be starting.
+    private static func adopt(_ key: ObjectKey, in state: ClusterState, at now: WallTime)
+        -> Reconciliation
+    {
+        guard let volume = state.record(key), LocalProvisioner.node(of: volume.json) != nil,
+            volume.metadata.annotations[LocalProvisioner.trackedAnnotation] == nil
+        else { return .nothing }
+        var marks: JSON = [LocalProvisioner.trackedAnnotation: "true"]
+        let claim: ClaimRecord? = VolumeRecord(volume).claim.flatMap(state.claim)
+        if now - volume.createdAt > .minutes(10), claim?.record.metadata.controller?.kind != "Pod" {
+            marks[LocalProvisioner.createdAnnotation] = "true"
+        }
+        var result: Reconciliation = Reconciliation()
+        result.propose(
+            .patch(key, ["metadata": ["uid": .string(volume.uid), "annotations": marks]]),
+            why: "an earlier version has provisioned it")
         return result
     }
 

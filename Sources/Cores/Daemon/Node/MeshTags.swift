@@ -21,12 +21,10 @@ struct MeshTags {
 
     private static let apiKey = "api"
     private static let raftKey = "raft"
-    private static let fencingKey = "lease"
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
     private static let claimKey: String = "held"
     private static let runKey: String = "r"
-    fileprivate static let compressionKey: String = "z"
     fileprivate static let neverVoteKey: String = "nv"
 
     init(_ configuration: DaemonConfiguration) {
@@ -48,7 +46,7 @@ struct MeshTags {
         run = tags[Self.runKey]
         isWorker = tags[GossipMember.workerTag] != nil
         // A worker must not put off the failover of its Pods for good.
-        let lease: Int64? = tags[Self.fencingKey].flatMap { Int64($0) }
+        let lease: Int64? = tags[GossipMember.leaseTag].flatMap { Int64($0) }
         let capped: Int64 = min(max(0, lease ?? 0), DaemonLimits.workerLeaseMax.milliseconds)
         fencingTime = (isWorker ? capped : lease).map(Span.milliseconds)
         addressTerm = isWorker ? nil : tags[Self.addressKey].flatMap { UInt64($0) }
@@ -61,9 +59,9 @@ struct MeshTags {
     var tags: [String: String] {
         var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
         tags[GossipMember.largeTablesTag] = "1"
-        tags[Self.compressionKey] = "1"
+        tags[GossipMember.compressionTag] = "1"
         tags[Self.runKey] = run
-        tags[Self.fencingKey] = fencingTime.map { String($0.milliseconds) }
+        tags[GossipMember.leaseTag] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
         if isWorker { tags[GossipMember.workerTag] = "1" }
         if neverVotes { tags[Self.neverVoteKey] = "1" }
@@ -76,8 +74,6 @@ struct MeshTags {
 }
 
 extension GossipMember {
-    /// Versions before 0.15 drop compressed appends.
-    var takesCompressedLog: Bool { tags[MeshTags.compressionKey] != nil }
     /// Whether the node has `raft.neverVote`.
     package var neverVotes: Bool { tags[MeshTags.neverVoteKey] != nil }
 }

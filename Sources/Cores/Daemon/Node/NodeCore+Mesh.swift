@@ -5,7 +5,7 @@ import Kubelet
 import Objects
 import Raft
 
-extension DaemonCore {
+extension NodeCore {
     mutating func perform(
         _ effect: GossipEffect, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
@@ -17,10 +17,7 @@ extension DaemonCore {
             out.append(.sendState(to: name, address: address, payload: payload))
         case .memberForgotten(let name):
             raftAddresses[name] = nil
-            liveness.forget(name)
             connections.forget(name)
-            stepRaft(.worker(name, isKnown: false), at: now)
-            virtualAddress.otherHolders[name] = nil
             services.forget(name)
             out.append(.memberForgotten(name))
         case .nameConflict(let record): out.append(.nameConflict(record))
@@ -28,10 +25,7 @@ extension DaemonCore {
             onMemberChanged(member, previous: previous, at: now, into: &out)
         case .assignmentChanged(let entry):
             services.update(entry, pause: configuration.limits.servicesPause, at: now)
-            contradict(entry, at: now)
-            if observed.hasStarted { worker?.saver.noteChange() }
-        case .unknownRows(let keys, let name): onUnknownRows(keys, ofWorker: name, at: now)
-        case .publishRefused(let key, let verdict): onPublishRejected(key, verdict, at: now)
+        case .unknownRows, .publishRefused: break
         case .tagsRefused: out.append(.mark("mesh tags refused"))
         case .malformed(let name, let error):
             out.append(.mark("malformed datagram of \(name): \(error)"))
@@ -51,37 +45,17 @@ extension DaemonCore {
         guard member.name != configuration.name else { return }
         out.append(.memberChanged(member))
         expelIfRemoved(member, at: now)
-        isAddressStale = true
-        perform(liveness.onGossip(member, at: now), at: now)
-        membership.noteStatus(member.name, member.status, at: now)
-        membership.noteTags(of: member, at: now)
         let run: String? = MeshTags(member.tags)?.run
         connections.note(member.name, member.status, previous: previous, run: run, at: now)
-        reviewRowSize(at: now)
-        virtualAddress.otherHolders[member.name] = MeshTags(member.tags)?.addressTerm
         noteAnnouncer(member, at: now)
-        stepRaft(.worker(member.name, isKnown: member.isWorker), at: now)
-        withFeed(at: now, into: &out) { $0.note(member, into: &$1) }
-        // An upgrade may lift the limit for nodes that wait.
-        if raft.membership.learners.count + raft.membership.voters.count
-            >= configuration.limits.membersBesideOldNodesMax
-        {
-            membership.lookAgain(at: now)
-        }
         guard member.status != previous else { return }
-        membership.lookAgain(at: now)
         let isSilent = member.status == .suspect || member.status == .failed
         services.setSilent(isSilent, node: member.name)
-        if previous == .failed, gossip.suspicionFactor(of: member.name, at: now) > 1,
-            raft.membership.isVoter(member.name)
-        {
-            stepRaft(.falseVerdict, at: now)
-        }
     }
 
     mutating func publishTags(at now: Instant) {
         var tags: MeshTags = MeshTags(configuration)
-        tags.addressTerm = virtualAddress.term
+        tags.addressTerm = addressTerm
         tags.announcedSubnets = announcer.offer
         tags.addressClaim = announcer.claim
         stepGossip(.updateTags(tags.tags), at: now)
@@ -97,36 +71,8 @@ extension DaemonCore {
         return PeerAddress(ip: member.address.ip, port: tags.raft)
     }
 
-    /// The leader brings the log's membership closer to what the policy wants.
-    mutating func wakeMembership(at now: Instant) {
-        guard let deadline = membership.deadline, deadline <= now else { return }
-        membership.didLook()
-        guard raft.role == .leader, !isLeaving else { return membership.stopLeading() }
-        let peers: [GossipMember] = gossip.sortedMembers.filter { !$0.isWorker }
-        let limit: NodeLimit = NodeLimit(configuration, membership: raft.membership, peers: peers)
-        var view = MembershipPolicy.View(
-            name: configuration.name, membership: raft.membership,
-            members: peers.filter(limit.allows), caughtUp: raft.caughtUpLearners(at: now),
-            barred: identities.removed.union(identities.workers),
-            votersWanted: configuration.votersWanted, membersMax: limit.membersMax)
-        view.upToDate = Set(raft.upToDateMembers(at: now))
-        guard let change = membership.nextChange(view, at: now) else {
-            return warnOfWaitingNodes(among: peers, limit, at: now)
-        }
-        stepRaft(.changeMembership(tickets.next(), change), at: now)
-        membership.lookAgain(at: now + configuration.limits.membershipPause)
-    }
-
-    /// A node that was shut down has left Raft, and may find its place taken when it returns.
-    private mutating func warnOfWaitingNodes(
-        among peers: [GossipMember], _ limit: NodeLimit, at now: Instant
-    ) {
-        let members: Set<MachineName> = Set(raft.membership.members)
-        for peer in peers where peer.isLive && !members.contains(peer.name) {
-            guard let obstacle = limit.obstacle(beside: members.count, isUpgraded: peer.isUpgraded)
-            else { continue }
-            let node: ObjectKey = ObjectKey(.nodes, name: peer.name.text)
-            stepControl(.warning(node, reason: "NodeLimitReached", message: obstacle), at: now)
-        }
+    func send(_ frame: PeerFrame, to name: MachineName, into out: inout Outbox<DaemonEffect>) {
+        guard let address = raftAddress(of: name) else { return }
+        out.append(.sendFeed(to: name, address: address, frame))
     }
 }

@@ -1,14 +1,15 @@
-import Base
-import Gossip
+package import Base
+package import Gossip
 import Objects
 import Raft
-import Store
+package import Store
+import StoreViews
 
 /// A node that reaches no quorum after its start goes by what its disk says, until it does.
 ///
 /// That may be outdated, and on a server it may hold writes that were never committed. So its rows
 /// go only into this node's DNS zone and Service rules, never into gossip.
-struct Recall: Sendable {
+package struct Recall: Sendable {
     /// What the kubelet and the network rules read in place of the Store.
     private(set) var snapshot: Snapshot?
     private var dueAt: Instant?
@@ -20,12 +21,14 @@ struct Recall: Sendable {
     /// The leader publishes its rows, and a worker fetches them, within this time.
     private static let gossipTime: Span = .seconds(10)
 
+    package init() {}
+
     var deadline: Instant? { unread != nil ? .zero : dueAt ?? restoreAt }
 
-    mutating func schedule(at instant: Instant) { dueAt = instant }
+    package mutating func schedule(at instant: Instant) { dueAt = instant }
 
     /// - Parameter isCatchingUp: then the wait is about to end anyway.
-    mutating func isDue(isCatchingUp: Bool, at now: Instant) -> Bool {
+    package mutating func isDue(isCatchingUp: Bool, at now: Instant) -> Bool {
         guard let due = dueAt, due <= now else { return false }
         dueAt = isCatchingUp ? now + .seconds(1) : nil
         return !isCatchingUp
@@ -46,7 +49,7 @@ struct Recall: Sendable {
     }
 
     /// A worker has saved its rows. Returns those to serve.
-    mutating func begin(
+    package mutating func begin(
         _ snapshot: Snapshot, rows: [AssignmentEntry], _ table: AssignmentTable
     ) -> [AssignmentEntry] {
         self.snapshot = snapshot
@@ -54,7 +57,7 @@ struct Recall: Sendable {
     }
 
     /// The next rows to serve: recalled ones, and in the end the table's again.
-    mutating func nextRows(_ table: AssignmentTable, limit: Int, at now: Instant)
+    package mutating func nextRows(_ table: AssignmentTable, limit: Int, at now: Instant)
         -> [AssignmentEntry]
     {
         if let rows = unread?.nextRows(missingFrom: AssignmentTable(), limit: limit) {
@@ -69,7 +72,7 @@ struct Recall: Sendable {
     }
 
     /// The Store is current.
-    mutating func end(at now: Instant) {
+    package mutating func end(at now: Instant) {
         if snapshot != nil { restoreAt = now + Self.gossipTime }
         (snapshot, dueAt, unread) = (nil, nil, nil)
     }
@@ -90,7 +93,7 @@ extension Snapshot {
             key.kind == .pod ? .pods : .services, namespace: key.namespace, name: key.name)
         guard let document = self[Key(object)] else { return false }
         var publisher: AssignmentPublisher = AssignmentPublisher()
-        _ = publisher.update(object, DaemonCore.object(document), revision: 0)
+        _ = publisher.update(object, document.object, revision: 0)
         return !publisher.entry(of: key, revision: 0).isTombstone
     }
 }

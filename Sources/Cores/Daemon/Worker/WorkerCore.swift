@@ -1,13 +1,15 @@
-package import Base
+import APIServer
+import Base
 import Gossip
 import JSON
 import Kubelet
 import Objects
 import Raft
 import Store
+import StoreViews
 
-/// What a worker has in place of Raft and the signing keys.
-struct WorkerState: Sendable {
+/// A node in the role of a worker: a server feeds it its part of the Store, and does its writes.
+struct WorkerCore: NodeRole {
     /// Who waits for a server's response.
     enum Requester: Sendable {
         /// An entry of the ``PendingTable``.
@@ -16,6 +18,7 @@ struct WorkerState: Sendable {
         case certificates
     }
 
+    var node: NodeCore
     var feed: FeedClient
     var lease: WorkerLease
     var saver: ViewSaver = ViewSaver()
@@ -23,32 +26,162 @@ struct WorkerState: Sendable {
     var tokens: [TokenRequest: ServiceAccountToken]
     /// From the disk; nil once they are in use or outdated.
     var savedRows: AssignmentTable?
+    /// The entries of the ``PendingTable`` whose barrier a server is yet to be asked for.
+    private var barriers: [Ticket] = []
 
-    var deadline: Instant? {
-        [feed.deadline, lease.deadline, saver.deadline].compactMap { $0 }.min()
+    init(_ node: NodeCore, _ saved: SavedView, random: inout Random, now: Instant) {
+        feed = FeedClient(node.configuration, random: Random(seed: random.next()))
+        lease = WorkerLease(node.configuration.fencedRaft, random: &random, at: now)
+        (self.node, tokens, savedRows) = (node, saved.tokens, saved.table)
+        self.node.deadline = .zero
     }
-}
 
-/// Connects a worker's ``FeedClient`` and ``WorkerLease`` to its other cores.
-extension DaemonCore {
-    /// The server that keeps this worker's view up to date.
-    package var feedServer: MachineName? { worker?.feed.server }
+    var raftCore: RaftCore? { nil }
+    var upstream: MachineName? { feed.server }
+    var isCatchingUp: Bool { feed.isReceiving }
+    var storedSnapshot: Snapshot { node.store.snapshot }
+    /// Never current: its Store lacks what storage and backups read.
+    var daemonView: DaemonView { DaemonView(node.store.snapshot) }
+    var queueSizes: [(name: String, size: Int, bound: Int)] { [] }
 
-    /// When this worker's lease was last renewed.
-    package var workerContact: Instant? { worker?.lease.contact }
+    private var ownDeadline: Instant? {
+        [feed.deadline, lease.deadline, saver.deadline].lazy.compactMap { $0 }.min()
+    }
+
+    func glance() -> RaftGlance? { nil }
+
+    func checkInvariants() { precondition(barriers.isEmpty, "a barrier was not requested") }
+
+    mutating func requestReadIndex(_ number: Ticket, at now: Instant) { barriers.append(number) }
+
+    mutating func sayGoodbye(at now: Instant) { node.stepGossip(.leave, at: now) }
+
+    mutating func recallRows(of snapshot: Snapshot) -> [AssignmentEntry] {
+        guard let saved = savedRows.take() else {
+            return node.recall.begin(
+                snapshot, deriving: node.gossip.table, rowBytesMax: GossipLimits.entryBytesMax)
+        }
+        return node.recall.begin(snapshot, rows: saved.sortedEntries, node.gossip.table)
+    }
+
+    mutating func mayConfirmFencing(ofRevision revision: UInt64) -> Bool {
+        if saver.savedRevision.number < revision { saver.noteChange(isUrgent: true) }
+        return saver.savedRevision.number >= revision
+    }
+
+    // MARK: Steps
+
+    mutating func receive(
+        _ input: DaemonInput, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        switch input {
+        case .wake: onWake(at: now, into: &out)
+        case .wallTime: break
+        case .start: followIdentities(at: now, into: &out)
+        case .leave: node.stepKubelet(.stopping, at: now)
+        case .feed(let from, false, let frame): onFrame(frame, ofServer: from, at: now, into: &out)
+        case .feed(_, true, _): out.append(.mark("frame of a worker rejected"))
+        case .certify(let keys): askServer(.certify(keys), for: .certificates, at: now, into: &out)
+        case .viewSaved(let outcome): saver.finish(outcome, at: now)
+        case .request(let ticket, let request), .evaluated(let ticket, let request, _):
+            guard APICore.isExempt(request) || !request.bypassesAuthorizer else {
+                return out.append(.seated(ticket))
+            }
+            onRequest(ticket, request, at: now, into: &out)
+        case .cancelled(let ticket):
+            if let number = node.pending.number(ofClient: ticket) { node.pending.remove(number) }
+        case .raft, .persisted, .persistFailed, .snapshotSaved, .snapshotFailed, .snapshotWritten,
+            .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable, .call,
+            .scanned, .bootstrap, .usage, .signed, .signedForWorker, .webhookAnswered,
+            .extensionAnswered:
+            out.append(.mark("input for a server rejected"))
+        case .datagram, .state, .workerGossip, .barrier, .identity, .certificateInstalled, .kubelet,
+            .subnets, .secondaryAddresses:
+            preconditionFailure("take handles this input")
+        }
+    }
+
+    mutating func answer(
+        _ inputs: [DaemonInput], at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        for input in inputs { step(input, at: now, into: &out) }
+    }
+
+    mutating func settle(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        for turn in 1... {
+            while let number = barriers.popLast() {
+                askServer(.barrier, for: .pending, number: number, at: now, into: &out)
+            }
+            node.reviewAnnouncements(at: now, into: &out)
+            guard node.hasWork else { break }
+            precondition(
+                turn < node.configuration.limits.turnsMax, "the cores feed each other forever")
+            tellNews(at: now, into: &out)
+            if node.areReadsDue { evaluateReads(at: now, into: &out) }
+            performGossip(at: now, into: &out)
+            performKubelet(at: now, into: &out)
+        }
+        // No request waits for their seats.
+        _ = node.pending.takeFinishedClients()
+        node.publishRules(into: &out)
+        node.renewView(.following)
+        node.resetDeadline()
+        node.consider(ownDeadline)
+    }
+
+    private mutating func onWake(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        if let deadline = node.gossip.deadline, deadline <= now { node.stepGossip(.wake, at: now) }
+        node.loadPolicies()
+        if let deadline = node.kubelet.deadline, deadline <= now {
+            node.stepKubelet(.wake, at: now)
+        }
+        while let number = node.pending.popDue(at: now) { resume(number, at: now, into: &out) }
+        wakeUpkeep(at: now, into: &out)
+        node.wakeServices(at: now)
+        node.wakeConnections(at: now, into: &out)
+        wakeFeed(at: now, into: &out)
+        wakeRecall(at: now, into: &out)
+    }
+
+    // MARK: Changes
+
+    mutating func onApplied(
+        _ changes: [Change], _ values: [JSON?], _ finished: [FinishedCommand], at now: Instant,
+        into out: inout Outbox<DaemonEffect>
+    ) {
+        onIdentityChanges(changes, at: now, into: &out)
+        let objects: [(ObjectKey, JSON?)] = changes.compactMap { change in
+            guard let key = node.objectKey(change.key), node.isRead(key, change.document) else {
+                return nil
+            }
+            return (key, change.document?.object)
+        }
+        node.onObjectsChanged(objects, at: now, into: &out)
+    }
+
+    mutating func followIdentities(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        node.stepGossip(.keep(node.identities.servers.map(\.name)), at: now)
+    }
+
+    mutating func onGossip(
+        _ effect: GossipEffect, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        if case .assignmentChanged = effect, node.observed.hasStarted { saver.noteChange() }
+        guard case .memberChanged(let member, _) = effect else { return }
+        withFeed(at: now, into: &out) { $0.note(member, into: &$1) }
+    }
 
     mutating func withFeed(
         at now: Instant, into out: inout Outbox<DaemonEffect>,
         _ body: (inout FeedClient, inout [FeedClient.Effect]) -> Void
     ) {
-        guard var state = worker.take() else { return }
         var effects: [FeedClient.Effect] = []
-        body(&state.feed, &effects)
-        worker = state
+        body(&feed, &effects)
         for effect in effects {
             switch effect {
-            case .send(let name, let message): send(FeedCodec.encode(message), to: name, into: &out)
-            case .greeted(let server): stepGossip(.compareWith(server), at: now)
+            case .send(let name, let message):
+                node.send(FeedCodec.encode(message), to: name, into: &out)
+            case .greeted(let server): node.stepGossip(.compareWith(server), at: now)
             case .apply(let entries, let position): apply(entries, at: position)
             case .respond(let ticket, let result):
                 // A requester hears of the changes first, as on a server.
@@ -62,135 +195,56 @@ extension DaemonCore {
         _ frame: [UInt8], ofServer name: MachineName, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        guard worker != nil, let message = try? FeedCodec.decodeServerMessage(frame) else {
+        guard let message = try? FeedCodec.decodeServerMessage(frame) else {
             return out.append(.mark("frame of a server rejected"))
         }
-        guard case .lease(let lease) = message else {
-            let snapshot: Snapshot = store.snapshot
+        guard case .lease(let renewal) = message else {
+            let snapshot: Snapshot = node.store.snapshot
             return withFeed(at: now, into: &out) {
                 $0.receive(message, from: name, snapshot, at: now, into: &$1)
             }
         }
-        let (before, applied): (Instant?, UInt64) = (worker?.lease.contact, store.appliedIndex)
-        if case .echo(_, let index) = lease, index > applied { worker?.feed.hurry(at: now) }
-        if let response = worker?.lease.receive(lease, from: name, applied: applied, at: now) {
-            send(FeedCodec.encode(WorkerMessage.lease(response)), to: name, into: &out)
+        let (before, applied): (Instant?, UInt64) = (lease.contact, node.store.appliedIndex)
+        if case .echo(_, let index) = renewal, index > applied { feed.hurry(at: now) }
+        if let response = lease.receive(renewal, from: name, applied: applied, at: now) {
+            node.send(FeedCodec.encode(WorkerMessage.lease(response)), to: name, into: &out)
         }
-        if let contact = worker?.lease.contact, contact != before { news.append(.contact(contact)) }
+        if let contact = lease.contact, contact != before { node.news.append(.contact(contact)) }
     }
 
-    mutating func wakeWorker(at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        guard let deadline = worker?.deadline, deadline <= now else { return }
+    mutating func wakeFeed(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+        guard let deadline = ownDeadline, deadline <= now else { return }
         withFeed(at: now, into: &out) { $0.wake(at: now, into: &$1) }
-        if let request = worker?.lease.takeRequest(at: now) {
+        if let request = lease.takeRequest(at: now) {
             let frame: PeerFrame = FeedCodec.encode(WorkerMessage.lease(request))
-            for server in identities.servers { send(frame, to: server.name, into: &out) }
+            for server in node.identities.servers { node.send(frame, to: server.name, into: &out) }
         }
-        guard worker?.saver.begin(store.revision, at: now) == true else { return }
-        let uids: Set<String> = Set(boundPods.map { Pod($0.1).uid })
+        guard saver.begin(node.store.revision, at: now) else { return }
+        let uids: Set<String> = Set(node.boundPods.map { Pod($0.1).uid })
         var view: SavedView = SavedView()
-        view.tokens = worker?.tokens.filter { uids.contains($0.key.podUID) } ?? [:]
-        (view.store, view.table) = (store, gossip.table)
-        worker?.tokens = view.tokens
+        view.tokens = tokens.filter { uids.contains($0.key.podUID) }
+        (view.store, view.table) = (node.store, node.gossip.table)
+        tokens = view.tokens
         out.append(.saveView(view))
     }
 
     private mutating func apply(_ entries: [FeedBatch.Entry], at position: FeedBatch.Position) {
-        let changes: [Change] = store.merge(
+        let changes: [Change] = node.store.merge(
             entries.map { ($0.key, $0.document) }, revision: position.revision,
             index: position.index)
-        worker?.savedRows = nil
+        savedRows = nil
         guard !changes.isEmpty else { return }
         // A Pod that must not run twice.
         func isRecalled(_ document: Document?) -> Bool {
-            guard let document, ownMention.isFound(in: document.bytes),
-                let pod = Self.object(document).map(Pod.init)
+            guard let document, node.ownMention.isFound(in: document.bytes),
+                let pod = document.object.map(Pod.init)
             else { return false }
             return pod.isRecallable && (pod.isOfStatefulSet || pod.mobility != nil)
         }
         let isUrgent: Bool = changes.contains {
             isRecalled($0.previous) && !isRecalled($0.document)
         }
-        worker?.saver.noteChange(isUrgent: isUrgent)
-        news.append(.applied(changes, changes.map { _ in .none }, finished: []))
-    }
-
-    // MARK: Requests
-
-    /// - Parameter number: of the entry in the ``PendingTable``, if there is one.
-    mutating func askServer(
-        _ request: WorkerRequest, for requester: WorkerState.Requester, number: Ticket? = nil,
-        at now: Instant, into out: inout Outbox<DaemonEffect>
-    ) {
-        let ticket: Ticket = number ?? tickets.next()
-        worker?.requesters[ticket] = requester
-        withFeed(at: now, into: &out) { $0.request(request, ticket, at: now, into: &$1) }
-    }
-
-    /// Has a server evaluate an entry of the ``PendingTable``. False if it is no write.
-    mutating func forward(
-        _ number: Ticket, _ origin: PendingTable.Origin, at now: Instant,
-        into out: inout Outbox<DaemonEffect>
-    ) -> Bool {
-        let request: WorkerRequest
-        switch origin {
-        case .kubelet(_, let write): request = .write(write)
-        case .identity(_, .acknowledge(let generation)):
-            request = .acknowledge(generation: generation)
-        case .identity(_, .leave): request = .leave
-        case .identity, .call, .bootstrap:
-            fail(number, .needsServer, at: now, into: &out)
-            return true
-        case .client, .barrier, .control, .synchronization, .workerRead, .workerWrite: return false
-        }
-        pending.setPhase(number, .awaitingServer)
-        askServer(request, for: .pending, number: number, at: now, into: &out)
-        return true
-    }
-
-    private mutating func onResponse(
-        _ ticket: Ticket, _ result: WorkerResult, at now: Instant,
-        into out: inout Outbox<DaemonEffect>
-    ) {
-        switch (worker?.requesters.removeValue(forKey: ticket), result) {
-        case (.pending, _): onResponse(toEntry: ticket, result, at: now, into: &out)
-        case (.token(let asked, let request), .success(.token(let token))):
-            worker?.tokens[request] = token
-            worker?.saver.noteChange()
-            stepKubelet(.token(asked, .success(token)), at: now)
-        case (.token(let asked, _), .failure(let error)):
-            stepKubelet(.token(asked, .failure(error)), at: now)
-        case (.certificates, _): out.append(.certified(result))
-        case (.token, .success), (nil, _): break
-        }
-    }
-
-    private mutating func onResponse(
-        toEntry number: Ticket, _ result: WorkerResult, at now: Instant,
-        into out: inout Outbox<DaemonEffect>
-    ) {
-        guard let entry = pending[number] else { return }
-        switch (entry.origin, result) {
-        case (.kubelet, .success(.object(let object))): finish(number, .success(object), at: now)
-        case (.identity, .success): finishIdentity(number, nil, at: now, into: &out)
-        case (_, .success): onReadReady(number, 0)
-        case (.kubelet(_, let write), .failure(let error)):
-            if error.reason == .forbidden, !write.isOfEvent {
-                stepKubelet(.nodeWarning(reason: "WriteRejected", message: error.message), at: now)
-            }
-            finish(number, .failure(error), at: now)
-        case (.identity, .failure(let error)): finishIdentity(number, error, at: now, into: &out)
-        case (_, .failure): onReadRejected(number, at: now)
-        }
-    }
-}
-
-extension ObjectWrite {
-    fileprivate var isOfEvent: Bool {
-        switch self {
-        case .create(let resource, _): resource == .events
-        case .patch(let key, _, _): key.resource == .events
-        case .update, .delete, .bind: false
-        }
+        saver.noteChange(isUrgent: isUrgent)
+        node.news.append(.applied(changes, [], finished: []))
     }
 }

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// What the schema of a custom resource says of a value, as far as it changes what an expression

@@ -33,7 +33,7 @@ struct CSIUse: Sendable, Equatable {
         source = CSIVolumeSource(json)
         spec = claimed?.spec ?? [:]
         driver = CSIDriver(sources.document(.csiDrivers, "", source.driver) ?? [:])
-        claim = ClaimedVolume.claimName(of: volume, in: pod)
+        claim = pod.claimName(of: volume)
             .flatMap { sources.document(.persistentVolumeClaims, pod.namespace, $0) }
             .map(ExpandingClaim.init)
         attachment = sources.document(.volumeAttachments, "", source.attachmentName(for: pod))

@@ -18,32 +18,14 @@ struct PodNeeds: Sendable, Equatable {
         volumes: [JSON]? = nil
     ) {
         serviceNamespaces = Set(["default", pod.namespace]).sorted()
-        var keys: Set<ObjectKey> = []
+        let volumes: [JSON] = volumes ?? pod.mountedVolumes
+        var keys: Set<ObjectKey> = PodReferences(pod, volumes: volumes).keys
         var asked: Set<TokenRequest> = []
-        func add(_ resource: Resource, _ name: String?) {
-            guard let name, !name.isEmpty else { return }
-            keys.insert(ObjectKey(resource, namespace: pod.namespace, name: name))
-        }
-        for container in pod.initContainers + pod.containers + pod.ephemeralContainers {
-            for group in container.json["envFrom"]?.array ?? [] {
-                add(.configMaps, group["configMapRef"]?["name"]?.string)
-                add(.secrets, group["secretRef"]?["name"]?.string)
-            }
-            for entry in container.json["env"]?.array ?? [] {
-                let source = entry["valueFrom"]
-                add(.configMaps, source?["configMapKeyRef"]?["name"]?.string)
-                add(.secrets, source?["secretKeyRef"]?["name"]?.string)
-            }
-        }
-        for secret in pod.spec["imagePullSecrets"]?.array ?? [] {
-            add(.secrets, secret["name"]?.string)
-        }
         if let name = pod.spec["runtimeClassName"]?.string, !name.isEmpty {
             keys.insert(ObjectKey(.runtimeClasses, name: name))
         }
-        for volume in volumes ?? pod.mountedVolumes {
-            if let name = ClaimedVolume.claimName(of: volume, in: pod) {
-                add(.persistentVolumeClaims, name)
+        for volume in volumes {
+            if let name = pod.claimName(of: volume) {
                 let claim = sources.document(.persistentVolumeClaims, pod.namespace, name)
                 if let bound = claim?["spec"]?["volumeName"]?.string, !bound.isEmpty {
                     keys.insert(ObjectKey(.persistentVolumes, name: bound))
@@ -52,11 +34,7 @@ struct PodNeeds: Sendable, Equatable {
                 }
             }
             keys.formUnion(addCSI(volume["csi"], named: volume["name"]?.string ?? "", pod, sources))
-            add(.configMaps, volume["configMap"]?["name"]?.string)
-            add(.secrets, volume["secret"]?["secretName"]?.string)
             for source in volume["projected"]?["sources"]?.array ?? [] {
-                add(.configMaps, source["configMap"]?["name"]?.string)
-                add(.secrets, source["secret"]?["name"]?.string)
                 guard let token = source["serviceAccountToken"] else { continue }
                 tokens.append(Self.tokenRequest(token, pod))
             }

@@ -104,7 +104,7 @@ struct PodVolumes {
                 volume: claimed.name, message: "no matching NodeSelectorTerms",
                 step: "NodeAffinity check", mustRetry: true)
         }
-        if let name = ClaimedVolume.claimName(of: volume, in: pod),
+        if let name = pod.claimName(of: volume),
             let claim = sources.document(.persistentVolumeClaims, pod.namespace, name),
             RestoreHold(of: claim) != nil
         {
@@ -159,7 +159,7 @@ struct PodVolumes {
         if volume["image"] != nil { return [] }
         // Published by the ``CSIVolumeManager``.
         if location.isOfDriver { return [] }
-        if ClaimedVolume.claimName(of: volume, in: pod) != nil {
+        if pod.claimName(of: volume) != nil {
             return claimed(try ClaimedVolume.find(volume, of: pod, in: sources), location)
         }
         let files = PreparationStep.fileSet(

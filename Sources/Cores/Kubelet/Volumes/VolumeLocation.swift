@@ -51,18 +51,10 @@ struct ClaimedVolume {
 
     var path: String? { spec["local"]?["path"]?.string ?? spec["hostPath"]?["path"]?.string }
 
-    /// The claim that a volume of a Pod names; a generic ephemeral one is the Pod's own.
-    static func claimName(of volume: JSON, in pod: Pod) -> String? {
-        if volume["ephemeral"] != nil {
-            return volume["name"]?.string.map { "\(pod.name)-\($0)" }
-        }
-        return volume["persistentVolumeClaim"]?["claimName"]?.string
-    }
-
     static func find(
         _ volume: JSON, of pod: Pod, in sources: PodSources
     ) throws(ConfigurationError) -> ClaimedVolume {
-        let name = claimName(of: volume, in: pod) ?? ""
+        let name = pod.claimName(of: volume) ?? ""
         func refusal(_ reason: String) -> ConfigurationError {
             ConfigurationError("error processing PVC \(pod.namespace)/\(name): \(reason)")
         }
@@ -123,7 +115,7 @@ extension PodPaths {
         of volume: JSON, in pod: Pod, _ sources: PodSources
     ) throws(ConfigurationError) -> VolumeLocation? {
         if let path = volume["hostPath"]?["path"]?.string { return VolumeLocation(path: path) }
-        if ClaimedVolume.claimName(of: volume, in: pod) != nil {
+        if pod.claimName(of: volume) != nil {
             let claimed = try ClaimedVolume.find(volume, of: pod, in: sources)
             let isReadOnly = volume["persistentVolumeClaim"]?["readOnly"]?.bool ?? false
             if let target = CSIMountPoint(volume, claimed, of: pod) {

@@ -23,6 +23,8 @@ struct Coordinator: Sendable {
 
     init(node: String) { self.node = node }
 
+    var deadlines: [Instant] { [attachmentsDue, volumesDue, reportDue] }
+
     mutating func onChange(from old: StorageView, to new: StorageView, at now: Instant) {
         if old.cluster?.version != new.cluster?.version { (volumesDue, reportDue) = (now, now) }
         if old.cluster?.fsid != new.cluster?.fsid { trimmedEpoch = 0 }

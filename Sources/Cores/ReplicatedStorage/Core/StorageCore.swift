@@ -2,7 +2,7 @@ package import Base
 package import Objects
 
 package enum StorageInput: Sendable {
-    /// Arrives at least once a second, and before each result. Timers go by it.
+    /// Arrives with each change, at the deadline, and before each result.
     case view(StorageView)
     case finished(Ticket, StorageResult)
 }
@@ -60,6 +60,7 @@ package struct StorageCore: Sendable {
     private var clients: ClientPlanner
     private var coordinator: Coordinator
     private var relay: VerdictRelay = VerdictRelay()
+    package private(set) var deadline: Instant?
 
     package init(node: String, address: String) {
         self.node = node
@@ -90,6 +91,8 @@ package struct StorageCore: Sendable {
         }
         coordinator.advance(view, &runner, at: now, &out)
         coordinator.noteStarted(runner.startBacklog(&out))
+        // What is due and has not begun waits for a result, or for another view.
+        deadline = (coordinator.deadlines + [member.due, clients.due]).filter { $0 > now }.min()
     }
 
     private mutating func relayVerdicts(_ out: inout Outbox<StorageEffect>) {

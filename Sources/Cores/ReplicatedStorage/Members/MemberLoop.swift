@@ -22,7 +22,7 @@ struct MemberLoop: Sendable {
     private static let attemptsMax: Int = 3
 
     private var planner: MemberPlanner
-    private var due: Instant = .zero
+    private(set) var due: Instant = .zero
     /// Of the Secret when the round began.
     private var version: String?
     /// Nil while the node is inspected.

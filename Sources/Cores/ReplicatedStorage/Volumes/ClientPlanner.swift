@@ -23,7 +23,7 @@ struct ClientPlanner: Sendable {
     private static let liftDelay: Span = .minutes(5)
 
     private let node: String
-    private var due: Instant = .zero
+    private(set) var due: Instant = .zero
     private var wasDead: [String: String] = [:]
     private var goneSince: [String: Instant] = [:]
 

@@ -1,6 +1,6 @@
 import BackupPlan
 import Base
-import Ceph
+import ClusterSetup
 import Glibc
 import HostSystem
 import Objects

@@ -1,6 +1,6 @@
 package import BackupPlan
 import Base
-import Ceph
+import ClusterSetup
 import HostSystem
 import JSON
 import NodeConfiguration

@@ -1,6 +1,6 @@
 package import BackupPlan
 package import Base
-import Ceph
+import ClusterSetup
 package import HostSystem
 import JSON
 package import NodeConfiguration

@@ -1,6 +1,5 @@
 package import BackupPlan
 import Base
-import Ceph
 import Daemon
 import Disk
 import Foundation
@@ -11,6 +10,7 @@ import Objects
 import PKI
 import ReplicatedStorage
 import Store
+import StoreViews
 
 /// `podmesh backup restore --cluster`: makes the data directory of a cluster's first node from a
 /// repository. The daemons restore the PVCs.

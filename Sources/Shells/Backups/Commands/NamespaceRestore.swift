@@ -1,12 +1,13 @@
 package import BackupPlan
 import Base
-import Ceph
+import ClusterSetup
 import HostSystem
 import JSON
 import NodeConfiguration
 import Objects
 import ReplicatedStorage
 import Store
+import StoreViews
 
 /// `podmesh backup restore --namespace`: creates the objects that are missing, and has the daemons
 /// fill their PVCs. It overwrites nothing, so it can be repeated.

@@ -1,8 +1,7 @@
-import APIResources
 import BackupPlan
 import Base
-package import Ceph
-import HostSystem
+import ClusterSetup
+package import HostSystem
 import JSON
 import Logging
 import NIOConcurrencyHelpers
@@ -11,6 +10,7 @@ package import NodeMetrics
 import Objects
 import ReplicatedStorage
 import Store
+package import StoreViews
 
 /// Runs a daemon's ``BackupCore``: it gives it the daemon's view, and performs its effects.
 package actor BackupAgent {
@@ -21,37 +21,21 @@ package actor BackupAgent {
         var isCancelled: Bool = false
     }
 
-    private static let resources: [Resource] = [
-        .nodes, .persistentVolumeClaims, .persistentVolumes,
-    ]
-
     private let configuration: MachineConfiguration
     private let host: BackupHost
     private var core: BackupCore
-    private var view: BackupView = BackupView()
-    private var revision: Revision?
-    private var versions: (ledger: Revision?, objects: [Revision]) = (nil, [])
+    private var reader: BackupReader
+    /// The daemon signals it when its view has changed.
+    package nonisolated let wakeup: Wakeup = Wakeup()
     private var running: [Ticket: NIOLockedValueBox<Traffic>] = [:]
 
     package init(_ configuration: MachineConfiguration, _ host: BackupHost) {
         (self.configuration, self.host) = (configuration, host)
         core = BackupCore(node: configuration.name.text)
+        reader = BackupReader(address: configuration.address)
     }
 
-    /// Commands wait for changes of the ledger, so only those are looked for often.
-    package func run() async {
-        var due: Instant = .zero
-        while !Task.isCancelled {
-            let isOn: Bool = view.objects.settings != nil
-            let ledger: Revision? =
-                isOn ? await host.observe([])[BackupLedger.key]?.modRevision : nil
-            if due <= .now || ledger != versions.ledger {
-                await refresh()
-                due = .now + .seconds(core.hasWork ? 1 : 5)
-            }
-            await Tick.wait(every: .milliseconds(isOn ? 200 : 5_000))
-        }
-    }
+    package func run() async { await wakeup.run { await self.refresh() } }
 
     /// Stops restic, and gives post hooks and unmounts a moment.
     package func shutDown() async {
@@ -63,49 +47,18 @@ package actor BackupAgent {
     }
 
     private func refresh() async {
-        let daemon: DaemonView = await host.observe(view.objects.nodes.map(\.name))
-        // Another refresh may have overtaken this one.
-        guard revision ?? daemon.snapshot.revision <= daemon.snapshot.revision else { return }
-        if daemon.isCurrent, exchange(&revision, with: daemon.snapshot.revision) != revision {
-            let known: [String] = view.objects.nodes.map(\.name)
-            readObjects(daemon)
-            // Who is alive was asked for the nodes before the change.
-            guard known == view.objects.nodes.map(\.name) else { return await refresh() }
-        }
-        (view.wall, view.alive) = (.now, daemon.alive)
-        view.spareSeries = BackupLedger.randomSeries()
-        view.isCurrent = daemon.isCurrent && daemon.hasLeader
-        if view.objects.settings != nil {
-            view.storageNode = daemon.cluster?.coordinator(among: view.alive)
-        }
-        step(.view(view))
+        let daemon: DaemonView = await host.observe()
+        step(.view(reader.read(daemon, at: .now, spareSeries: BackupLedger.randomSeries())))
         for (ticket, traffic) in running {
             let counts: Traffic = traffic.withLockedValue { $0 }
             step(.progress(ticket, readBytes: counts.read, writtenBytes: counts.written))
         }
     }
 
-    private func readObjects(_ daemon: DaemonView) {
-        view.objects.settings = ResticSettings(
-            ClusterSettings(daemon[ClusterSettings.key]?.json ?? [:]))
-        guard view.objects.settings != nil else {
-            versions = (nil, [])
-            return
-        }
-        let ledger: Document? = daemon[BackupLedger.key]
-        if exchange(&versions.ledger, with: ledger?.modRevision) != versions.ledger || ledger == nil
-        {
-            view.objects.ledger = ledger?.object.map(BackupLedger.init)
-        }
-        let newest: [Revision] = Self.resources.flatMap(daemon.snapshot.documents).map(
-            \.modRevision)
-        guard exchange(&versions.objects, with: newest) != newest else { return }
-        view.objects.readClaims(daemon.snapshot)
-    }
-
     private func step(_ input: BackupInput) {
         var out: Outbox<BackupEffect> = Outbox()
         core.step(input, at: .now, into: &out)
+        wakeup.signal(at: core.deadline)
         for effect in out.take() {
             switch effect {
             case .perform(let ticket, let action): start(ticket, action)
@@ -144,7 +97,7 @@ package actor BackupAgent {
     }
 
     package static func addMetrics(_ daemon: DaemonView, to text: inout MetricsText) {
-        guard let ledger = daemon[BackupLedger.key].map({ BackupLedger(configMap: $0.json) }) else {
+        guard let ledger = daemon.snapshot[BackupLedger.key]?.object.map(BackupLedger.init) else {
             return
         }
         let backups: [(MetricsText.Labels, BackupRecord)] = ledger.sorted.filter(\.subject.isBackup)
@@ -166,13 +119,6 @@ package actor BackupAgent {
                     record.error.isEmpty && record.defect.isEmpty && !record.showsLoss
                 return (labels, isGood && ledger.damage == nil ? "0" : "1")
             })
-    }
-}
-
-extension BackupObjects {
-    mutating func readClaims(_ snapshot: Snapshot) {
-        nodes = snapshot.all()
-        setClaims(snapshot.all(), volumes: snapshot.all())
     }
 }
 

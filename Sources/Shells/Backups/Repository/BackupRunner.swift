@@ -1,6 +1,7 @@
 import BackupPlan
 import Base
 import Ceph
+import ClusterSetup
 import ContainerRuntime
 import Disk
 import Glibc
@@ -143,9 +144,10 @@ struct BackupRunner: Sendable {
                 reserveBytes: BackupWorkspace.reserveBytes(in: identity.parent, configuration),
                 restic: restic
             ).save(label)
-            saved.stampBefore = identity.stamp
-            if saved.flaw == nil { try? identity.setStamp(label.run) }
-            saved.stampAfter = identity.stamp
+            if saved.flaw == nil, !options.isOlderCopy(identity.stamp) {
+                try? identity.setStamp(label.run)
+            }
+            saved.stamp = identity.stamp
             return saved
         }
     }

@@ -1,6 +1,7 @@
 import BackupPlan
 import Base
 import Ceph
+import ClusterSetup
 import ContainerRuntime
 import Glibc
 import HostSystem

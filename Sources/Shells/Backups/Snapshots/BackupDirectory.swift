@@ -75,8 +75,7 @@ package struct BackupDirectory: Sendable {
         try write(side)
         let time: String = now.rfc3339.filter { $0 != ":" && $0 != "-" }
         let name: String = "\(series)_\((newest?.number ?? 0) + 1)_\(time).snapshot"
-        try Folder.rename(side, to: "\(path)/\(name)", calls: DiskCalls())
-        try Folder.sync(path, calls: DiskCalls())
+        try Folder.commit(side, to: "\(path)/\(name)")
         let entries: [Entry] = try ownEntries()
         let surplus: Int = BackupSchedule.surplus(
             of: entries.map(\.bytes), countMax: settings.retention,

@@ -1,6 +1,5 @@
 import BackupPlan
 package import Base
-import Ceph
 import ClusterSetup
 import Crypto
 import Daemon
@@ -13,6 +12,7 @@ import Objects
 import PKI
 import Raft
 import Store
+import StoreViews
 
 /// A snapshot file as a backup: what it holds, and a new cluster's first machine made from it.
 package struct SnapshotArchive: Sendable {

@@ -58,9 +58,7 @@ package struct SnapshotDownload: Sendable {
             unlink(side)
             throw error
         }
-        try Folder.rename(side, to: path, calls: DiskCalls())
-        let folder = path.lastByteIndex(of: "/").map { path[..<$0] + "/" } ?? "."
-        try Folder.sync(folder, calls: DiskCalls())
+        try Folder.commit(side, to: path)
         return (isCurrent, summary)
     }
 
@@ -91,12 +89,8 @@ package struct SnapshotDownload: Sendable {
         do {
             let receiver = NIOLoopBoundBox.makeBoxSendingValue(
                 SnapshotReceiver(file: file, promise: promise, progress: progress), eventLoop: loop)
-            let channel = try await ClientBootstrap(group: loop).channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    try pipeline.addHTTPClientHandlers()
-                    try pipeline.addHandler(receiver.value)
-                }
+            let channel = try await ClientBootstrap(on: loop) {
+                try $0.addHTTPClient(receiver.value)
             }.connect(unixDomainSocketPath: socket).get()
             defer { channel.close(promise: nil) }
             var head = HTTPRequestHead(

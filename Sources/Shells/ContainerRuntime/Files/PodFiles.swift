@@ -42,8 +42,7 @@ enum PodFiles {
         case .record(let path, let content):
             try makeDirectories(parent(of: path), mode: 0o755)
             try write(content, to: path + ".new", mode: 0o600, isSynced: true)
-            guard rename(path + ".new", path) == 0 else { throw SystemError("write \(path)") }
-            try Folder.syncName(of: path)
+            try Folder.commit(path + ".new", to: path)
         case .touch(let path, let mode):
             try makeDirectories(parent(of: path), mode: 0o755)
             try touch(path, mode: mode)

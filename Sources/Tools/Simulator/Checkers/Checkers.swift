@@ -52,16 +52,11 @@ struct Checkers {
         let pause = isEarly ? Self.stepsBetweenInvariants : Self.stepsBetweenInvariantsLater
         guard sinceInvariants[machine.number] >= pause * invariantsPauseFactor else { return nil }
         sinceInvariants[machine.number] = 0
-        return machine.core?.invariantsInPlace().map { "\(machine.name): \($0)" }
+        return machine.core?.checkInvariants().map { "\(machine.name): \($0)" }
     }
 
     /// A machine starts again from its disk, and must agree with everything once more.
     mutating func forget(_ machine: VirtualMachine) { raft.forget(machine) }
-}
-
-extension DaemonCore {
-    /// Read where the core stands: reading through an optional copies what is around the member.
-    fileprivate mutating func invariantsInPlace() -> String? { checkInvariants() }
 }
 
 /// No container runs twice: of each Pod, by its name, and each name in it there is at most one live

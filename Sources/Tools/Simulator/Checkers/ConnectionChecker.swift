@@ -6,6 +6,7 @@ import Kubelet
 import Objects
 import Services
 import Store
+import StoreViews
 
 /// An idle TCP connection between Pods on two nodes.
 package struct VirtualConnection {
@@ -119,7 +120,7 @@ extension World {
 
     private func sees(_ machine: VirtualMachine, _ other: VirtualMachine) -> Bool {
         isReachable(other.number, from: machine.number)
-            && machine.core?.inspect {
+            && machine.core.map {
                 $0.gossip[other.name]?.status == .alive
                     && Self.stored(ObjectKey(.nodes, name: other.name.text), $0.store.snapshot)
                         .map { ConnectionVerdict(of: Node($0)) == nil } == true
@@ -141,8 +142,8 @@ extension World {
     /// Only a server that knows as much as the resetting node can tell.
     private func stillWaits(_ end: VirtualConnection.End, seenBy machine: VirtualMachine) -> Bool {
         guard end.waited, !machines[end.machine].isRemovalAsked, let leader,
-            let known = machines[leader].core?.inspect({ $0.store.revision }),
-            machine.core?.inspect({ $0.store.revision <= known }) == true
+            let known = machines[leader].core?.store.revision,
+            machine.core.map({ $0.store.revision <= known }) == true
         else { return false }
         return Convergence(self).objects(.pods).map(Pod.init)
             .contains { $0.uid == end.uid && Self.waits($0) }

@@ -6,6 +6,7 @@ import Kubelet
 import Objects
 import Raft
 import Store
+import StoreViews
 
 /// What is missing until the cluster is as its users want it, in words; nil when nothing is.
 ///
@@ -42,11 +43,11 @@ package struct Convergence {
     private var servers: [VirtualMachine] { running.filter { !$0.isWorker } }
 
     private var raft: String? {
-        guard let number = world.leader, let leader = world.machines[number].core?.raft else {
+        guard let number = world.leader, let leader = world.machines[number].core?.raftCore else {
             return "no leader"
         }
         for machine in servers {
-            guard let other = machine.core?.raft else { continue }
+            guard let other = machine.core?.raftCore else { continue }
             if other.term != leader.term || other.leader != leader.name {
                 return "\(machine.name) does not follow \(leader.name) in term \(leader.term)"
             }
@@ -86,7 +87,7 @@ package struct Convergence {
             return "the change of authorities is still \(phase?.rawValue ?? "without keyring")"
         }
         for barred in world.machines where barred.isBarred {
-            if leader.raft.membership.contains(barred.name) {
+            if leader.raftCore?.membership.contains(barred.name) == true {
                 return "\(barred.name) is removed and still in the log"
             }
             for machine in running where machine.core?.gossip[barred.name]?.isLive == true {
@@ -110,6 +111,10 @@ package struct Convergence {
             where store.snapshot[key]?.createRevision != document.createRevision {
                 return "\(worker.name) still has \(key)"
             }
+            for key in worker.core?.observedObjects.sorted() ?? []
+            where view[key] != store.snapshot[key] {
+                return "\(worker.name) is not sent \(key), which its kubelet reads"
+            }
         }
         for machine in servers.dropFirst() {
             guard machine.core?.store.appliedIndex == store.appliedIndex else {
@@ -122,7 +127,7 @@ package struct Convergence {
     /// The documents of the leader's Store below a resource.
     func objects(_ resource: Resource) -> [JSON] {
         guard let number = world.leader ?? servers.first?.number,
-            let snapshot = world.machines[number].core?.inspect({ $0.store.snapshot })
+            let snapshot = world.machines[number].core?.store.snapshot
         else { return [] }
         return world.documentsRead.list(resource, in: snapshot)
     }

@@ -107,7 +107,7 @@ struct DetectionChecker {
         isInDoubt = true
         let local = observer.clock.local(at: now)
         // The level may have decayed once since the suspicion began.
-        let factor = observer.core?.inspect {
+        let factor = observer.core.map {
             $0.gossip.suspicionFactor(of: other.name, at: local + Self.suspicionLookBack)
         }
         belief.suspicionFactorMax = max(belief.suspicionFactorMax, factor ?? 1)
@@ -115,7 +115,7 @@ struct DetectionChecker {
         let start = max(
             belief.since, max(lastRan[other.number], lastIdle[observer.number]))
         let (worst, stretch) = (belief.healthMax, belief.suspicionFactorMax)
-        let known = observer.core?.inspect {
+        let known = observer.core.map {
             var configuration = $0.gossip.configuration
             configuration.suspicionMin = configuration.suspicionMin * stretch
             return Self.bound(configuration, members: $0.gossip.liveCount, health: worst)

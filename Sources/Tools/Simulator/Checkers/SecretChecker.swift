@@ -32,7 +32,7 @@ enum SecretChecker {
         case "secrets":
             let range: KeyRange = .namespace(group: "", resource: "pods", namespace: key.namespace)
             let pods: [Document] =
-                server.core?.inspect { $0.store.snapshot.list(range).map(\.document) } ?? []
+                server.core?.store.snapshot.list(range).map(\.document) ?? []
             return pods.contains { document in
                 let pod: Pod = Pod((try? JSON(parsing: document.bytes)) ?? [:])
                 return pod.nodeName == worker && pod.spec.text.containsBytes("\"\(key.name)\"")

@@ -95,7 +95,7 @@ package final class ScaleTrial {
     /// What one more node would be told; nil when it may join.
     package var rejection: String? {
         let name: MachineName = world.machineName(world.machineCount)
-        return leader?.core?.inspect { $0.limitRejection(of: name)?.message } ?? nil
+        return leader?.core?.server?.limitRejection(of: name)?.message
     }
 
     /// What is used while nothing happens.
@@ -112,7 +112,7 @@ package final class ScaleTrial {
         let voters: [Int] = world.voters
         let learner: Int? = world.running.last { !voters.contains($0) }
         guard let number = isLeader ? world.leader : learner,
-            let revision = leader?.core?.inspect({ $0.store.revision })
+            let revision = leader?.core?.store.revision
         else { throw SimulationFailure(.liveness, "there is no such node to kill") }
         let victim: VirtualMachine = world.machines[number]
         var progress: RepairProgress = RepairProgress(of: victim, after: revision)
@@ -137,7 +137,7 @@ package final class ScaleTrial {
         let duration: Span = world.now - start
         world.run(for: max(.seconds(1), span - duration))
         guard isRepaired, world.violation == nil,
-            let last = leader?.core?.inspect({ $0.store.revision })
+            let last = leader?.core?.store.revision
         else {
             throw SimulationFailure(
                 .liveness,
@@ -151,15 +151,16 @@ package final class ScaleTrial {
 
     private var oldestWorkerLease: Span {
         world.machines.compactMap { node in
-            node.core?.inspect { $0.workerContact }.map { node.clock.local(at: world.now) - $0 }
+            node.core?.workerContact.map { node.clock.local(at: world.now) - $0 }
         }.max() ?? .zero
     }
 
     private var voterStates: String {
         let fed: [Int] = world.running.compactMap(world.feedServer)
         return world.machines.filter { $0.meter != nil }.compactMap { voter in
-            voter.core?.inspect { core in
-                "\(voter.name) has term \(core.raft.term), index \(core.store.appliedIndex), "
+            voter.core.map { core in
+                "\(voter.name) has term \(core.raftCore?.term ?? 0), "
+                    + "index \(core.store.appliedIndex), "
                     + "\(core.gossip.liveCount) live nodes, \(fed.count { $0 == voter.number }) "
                     + "feeds, \(voter.meter?.usage.cpu.milliseconds ?? 0) ms of CPU"
             }
@@ -214,7 +215,7 @@ private struct RepairProgress {
     private mutating func follow(_ leader: VirtualMachine) {
         let pods: KeyRange = .resource(group: "", resource: "pods")
         let after: Revision = revision
-        let read = leader.core?.inspect { $0.store.changes(after: after, in: pods, limit: .max) }
+        let read = leader.core?.store.changes(after: after, in: pods, limit: .max)
         guard case .changes(let changes, let through) = read else { return }
         revision = through
         for document in changes.compactMap(\.document) {
@@ -226,7 +227,7 @@ private struct RepairProgress {
     }
 
     private func isInformed(_ node: VirtualMachine) -> Bool {
-        node.core?.inspect { core in
+        node.core.map { core in
             replacements.allSatisfy {
                 core.gossip.table.pod($0.namespace, $0.name)?.isReady == true
             }

@@ -64,7 +64,7 @@ final class SharedState {
             node.core?.share(known)
             return
         }
-        stores[index] = node.core?.inspect { $0.store }
+        stores[index] = node.core?.store
         storeOrder.append(index)
         if storeOrder.count > Self.storesMax { stores[storeOrder.removeFirst()] = nil }
     }
@@ -89,7 +89,7 @@ extension World {
         }
         var (obstacle, last): (String?, UInt64?) = (nil, nil)
         let hasStarted: Bool = run(within: .seconds(30), lookingEach: Self.quietSpan) {
-            let raft: RaftCore? = leader.flatMap { machines[$0].core?.inspect { $0.raft } }
+            let raft: RaftCore? = leader.flatMap { machines[$0].core?.raftCore }
             obstacle = raft.map { startObstacle(leader: $0, lastIndex: last) } ?? "no leader"
             last = raft?.lastIndex
             return obstacle == nil
@@ -108,7 +108,7 @@ extension World {
         }
         guard leader.lastIndex == lastIndex else { return "the log grows: \(leader.lastIndex)" }
         let behind: VirtualMachine? = machines.first { node in
-            node.core?.inspect {
+            node.core.map {
                 $0.gossip.liveCount == machines.count && $0.store.appliedIndex == lastIndex
             } != true
         }

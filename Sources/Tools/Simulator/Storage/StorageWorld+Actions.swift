@@ -49,10 +49,7 @@ extension StorageWorld {
         case .inspectClients: return .clients(clients(index))
         case .write(let change): try write(change, from: index)
         case .warn(let warning): try write(warning.write(at: WallTime(seconds: 0)), from: index)
-        case .createCluster:
-            let cluster: StorageCluster = StorageCluster(
-                fsid: random.uuid(), monitorKey: "m", adminKey: "a", founder: nodes[index].name)
-            try write(.create(.secrets, cluster.secret), from: index)
+        case .createCluster: try write(founding(on: index), from: index)
         case .saveCluster, .saveMember, .setGoal, .start, .stop, .injectMonitors, .discardMonitor,
             .provideDisk, .formatOSD, .expandOSD, .eraseOSD, .removeFiles, .releaseImage,
             .forgetClient, .createMonitor(isFirst: true):
@@ -77,6 +74,12 @@ extension StorageWorld {
             try changeImage(action)
         }
         return .done
+    }
+
+    mutating func founding(on index: Int) -> ObjectWrite {
+        let cluster: StorageCluster = StorageCluster(
+            fsid: random.uuid(), monitorKey: "m", adminKey: "a", founder: nodes[index].name)
+        return .create(.secrets, cluster.secret)
     }
 
     private func requireAPI(_ index: Int) throws(StorageError) {

@@ -111,10 +111,14 @@ struct StorageWorld {
         for name in ceph.images.keys { ceph.images[name]?.watchers.removeAll { $0 == client } }
     }
 
-    mutating func tick() {
-        now = now + .seconds(1)
+    mutating func advanceCeph() {
         let osds: [String] = nodes.filter { $0.osdAddress == $0.address }.compactMap(\.disk)
         ceph.advance(running: Set(osds), &random)
+    }
+
+    mutating func tick() {
+        now = now + .seconds(1)
+        advanceCeph()
         runControllers()
         for index in nodes.indices {
             if nodes[index].core == nil, nodes[index].bootAt <= now {

@@ -97,7 +97,7 @@ enum Requests {
         return set
     }
 
-    private static let administrator = Credential.user(
+    static let administrator = Credential.user(
         UserInfo(name: "kubernetes-admin", groups: [UserInfo.masters, UserInfo.authenticated]))
 }
 

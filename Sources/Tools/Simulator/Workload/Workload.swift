@@ -50,6 +50,8 @@ final class Workload {
         var client: Int
         var machine: Int
         var request: APIRequest
+        /// In place of a client, for a request of the node itself.
+        var onEnd: ((ClientSignal) -> Void)?
     }
 
     var clients: [any Client] = []
@@ -91,6 +93,7 @@ extension World {
         case .response, .lost: workload.exchanges[ticket] = nil
         case .streamBegan, .streamBytes, .resumed: break
         }
+        if let onEnd = exchange.onEnd { return onEnd(signal) }
         tell(exchange.client, signal, ticket)
     }
 
@@ -122,7 +125,7 @@ extension World {
     func evaluateRequest(_ ticket: Ticket) {
         guard let exchange = workload.exchanges[ticket] else { return }
         let machine = machines[exchange.machine]
-        guard let view = machine.core?.inspect({ $0.view }) else { return answer(ticket, .lost) }
+        guard let view = machine.core?.view else { return answer(ticket, .lost) }
         guard !machine.isPaused else {
             queue.add(
                 .input(
@@ -136,7 +139,7 @@ extension World {
     /// Each read has a barrier of its own here, under its own ticket.
     func resumeRead(_ ticket: Ticket, refusal: StatusError?, on machine: VirtualMachine) {
         if let refusal { return answer(ticket, .response(.status(refusal))) }
-        guard let view = machine.core?.inspect({ $0.view }) else { return }
+        guard let view = machine.core?.view else { return }
         evaluate(ticket, with: view, isPastBarrier: true)
     }
 

@@ -36,6 +36,8 @@ enum Delivery {
     indirect case response(Ticket, ClientSignal)
     case request(Ticket)
     indirect case front(machine: Int, life: Int, FrontEvent)
+    /// Work of a daemon beside its loop.
+    case call(machine: Int, life: Int, (World) -> Void)
     indirect case fault(Fault)
 }
 

@@ -34,7 +34,7 @@ extension World {
             $0.number != machine.number && !$0.isLost && $0.disk.keeps(last)
         }
         return machines.allSatisfy { observer in
-            guard let membership = observer.core?.raft.membership else { return true }
+            guard let membership = observer.core?.raftCore?.membership else { return true }
             return [membership.voters, membership.outgoing].allSatisfy { voters in
                 voters.count { name in keepers.contains { $0.name == name } } * 2 > voters.count
                     || voters.isEmpty

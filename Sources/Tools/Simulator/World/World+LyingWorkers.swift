@@ -29,7 +29,7 @@ extension World {
         guard liar.isRunning, now < liar.lies.until else { return }
         schedule(.lieAgain(number), after: Self.liePause)
         let victim: VirtualMachine = machines[random.below(machines.count)]
-        guard victim !== liar, var record = liar.core?.inspect({ $0.gossip[victim.name] }) ?? nil
+        guard victim !== liar, var record = liar.core?.gossip[victim.name]
         else { return }
         let incarnation: UInt64 = random.chance(0.5) ? record.incarnation : 1 << 53
         var rumors: [Rumor] = [

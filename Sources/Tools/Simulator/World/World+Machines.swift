@@ -89,6 +89,7 @@ extension World {
         machine.isPowered = false
         machine.boot += 1
         machine.runtime.cutPower(at: machine.clock.wall(at: now))
+        agents?.model.cutPower(number, for: nil)
         storage?.plugins[number]?.mounts = []
         machine.guarded = []
         machine.load(PolicyRules())

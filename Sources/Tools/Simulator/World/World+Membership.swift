@@ -22,7 +22,8 @@ extension World {
 
     /// The voters as the leader sees them, by number.
     package var voters: [Int] {
-        guard let leader, let membership = machines[leader].core?.raft.membership else { return [] }
+        guard let leader, let membership = machines[leader].core?.raftCore?.membership
+        else { return [] }
         return membership.voters.compactMap { numbers[$0] }.sorted()
     }
 
@@ -43,7 +44,7 @@ extension World {
 
     /// Whether the node votes or leads, by its own log.
     package func hasVote(_ number: Int) -> Bool {
-        guard let raft = machines[number].core?.raft else { return false }
+        guard let raft = machines[number].core?.raftCore else { return false }
         return raft.role != .follower || raft.membership.isVoter(raft.name)
     }
 
@@ -53,7 +54,7 @@ extension World {
     }
 
     package func voterWarnings(of number: Int) -> [VoterWarning] {
-        machines[number].core.map(VoterWarning.all) ?? []
+        machines[number].core?.server.map(VoterWarning.all) ?? []
     }
 
     /// The daemon is told to end in order (SIGTERM).
@@ -106,7 +107,7 @@ extension World {
     func mayLose(_ number: Int) -> Bool {
         guard leader != nil, machines.count < machinesMax else { return false }
         return machines.allSatisfy { machine in
-            guard let membership = machine.core?.raft.membership else { return true }
+            guard let membership = machine.core?.raftCore?.membership else { return true }
             // Of a joint membership both halves must go on deciding.
             return [membership.voters, membership.outgoing].allSatisfy { voters in
                 let lost = voters.filter { name in

@@ -16,11 +16,11 @@ struct VirtualTrust {
 extension World {
     /// Performs a ``TrustUpdate``, as the shell does at its start and on `.trustChanged`.
     func updateTrust(of node: VirtualMachine) {
-        guard let update = node.core?.inspect({ $0.trustUpdate(savedGeneration: 0) }) else {
+        guard let update = node.core?.trustUpdate(savedGeneration: 0) else {
             return
         }
         // A renewal is in use once the node has applied it.
-        if let own = node.core?.inspect({ $0.identities }).records[node.name]?.certified,
+        if let own = node.core?.identities.records[node.name]?.certified,
             own.serial > node.certificateSerial
         {
             (node.certificateSerial, node.certificateExpiry) = (own.serial, own.expiry)
@@ -69,7 +69,7 @@ extension World {
     /// The invariant: once a node has applied a removal, it accepts nothing from the removed node.
     private func checkNotRemoved(_ sender: VirtualMachine, at node: VirtualMachine) {
         guard sender.isRemovalAsked,
-            node.core?.inspect({ $0.identities.isRemoved(sender.name) }) == true
+            node.core?.identities.isRemoved(sender.name) == true
         else { return }
         fail("\(node.name) accepted a message from \(sender.name), which it knows to be removed")
     }

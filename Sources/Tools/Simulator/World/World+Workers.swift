@@ -13,7 +13,7 @@ extension World {
 
     /// The server that feeds the worker.
     package func feedServer(of number: Int) -> Int? {
-        machines[number].core?.inspect { $0.feedServer }.flatMap { numbers[$0] }
+        machines[number].core?.feedServer.flatMap { numbers[$0] }
     }
 
     /// Whether the observer's gossip has the node as alive or suspect.
@@ -23,7 +23,7 @@ extension World {
 
     /// The keys of all documents that the node holds.
     package func keys(on number: Int) -> [String] {
-        machines[number].core?.inspect { $0.store.snapshot.keys.map(\.description) } ?? []
+        machines[number].core?.store.snapshot.keys.map(\.description) ?? []
     }
 
     func send(feed frame: PeerFrame, from node: VirtualMachine, to peer: VirtualMachine?) {

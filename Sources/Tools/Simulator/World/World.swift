@@ -26,6 +26,8 @@ package final class World {
     var workload: Workload
     /// Nil in a world without CSI volumes.
     var storage: VirtualStorage?
+    /// Nil in a world without replicated storage and backups.
+    var agents: VirtualAgents?
     /// Nil unless the world started from a ``PreparedCluster``.
     var sharing: SharedState?
     var checkers = Checkers()
@@ -205,6 +207,7 @@ package final class World {
         case .request(let ticket): deliverRequest(ticket)
         case .front(let number, let life, let event):
             if machines[number].life == life { handle(event, on: machines[number]) }
+        case .call(let number, let life, let work): if machines[number].life == life { work(self) }
         case .fault(let fault): hit(fault)
         }
     }
@@ -260,6 +263,7 @@ package final class World {
         guard machine.isUp else { return }
         arm(machine)
         if machine.hasSaidGoodbye { return finishGoodbye(machine) }
+        if !machine.isWorker { agents?.follow(machine) }
         if checkers.outages.isDue(at: now) { checkOutage() }
         if checkers.localData.isDue(at: now) { checkLocalData() }
         if let rule = checkers.afterStep(machine, glance, of: machines, at: now) { fail(rule) }
@@ -283,12 +287,12 @@ package final class World {
     }
 
     private func isDue(_ machine: VirtualMachine) -> Bool {
-        guard let deadline = machine.core?.deadlineInPlace() else { return false }
+        guard let deadline = machine.core?.deadline else { return false }
         return deadline <= machine.clock.local(at: now)
     }
 
     private func arm(_ machine: VirtualMachine) {
-        guard let deadline = machine.core?.deadlineInPlace() else { return }
+        guard let deadline = machine.core?.deadline else { return }
         let at = max(now, machine.clock.world(atLocal: deadline))
         if let armed = machine.armedAt, armed <= at { return }
         guard at < .distantFuture else { return }
@@ -310,12 +314,6 @@ package final class World {
     static let apiPort: UInt16 = 6443
 }
 
-extension DaemonCore {
-    /// The deadline, read where the core stands. Reading a member of an optional copies the value
-    /// around it, and copying a whole core after each step costs more than the step.
-    fileprivate mutating func deadlineInPlace() -> Instant? { deadline }
-}
-
 extension Delivery {
     /// The machine that must not be paused or busy to take it.
     fileprivate var machine: Int? {
@@ -323,7 +321,8 @@ extension Delivery {
         case .wake(let machine, _), .input(let machine, _, _), .datagram(_, let machine, _),
             .frame(_, let machine, _, _), .synced(let machine, _),
             .snapshotSynced(let machine, _, _, _, _), .operation(let machine, _, _, _, _),
-            .containerEnds(let machine, _, _, _), .viewSynced(let machine, _, _):
+            .containerEnds(let machine, _, _, _), .viewSynced(let machine, _, _),
+            .call(let machine, _, _):
             machine
         case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes,
             .storageKeyWritten, .front, .switching:

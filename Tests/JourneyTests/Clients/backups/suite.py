@@ -2,11 +2,11 @@
 
 import json
 import os
-import re
 import sqlite3
 import subprocess
 import time
 from contextlib import closing
+from itertools import pairwise
 
 from checks import check, equal, eventually, expect, run
 from kubectl import Kubectl
@@ -44,6 +44,7 @@ db.executemany("INSERT INTO t VALUES (?, 0, random(), randomblob(970))", zip(ran
 db.commit()
 print("ready")
 while True:
+    print(time.time())
     transfers = [(amount, random.randrange(100_000)) for amount in [1, -1] * 10]
     db.executemany("UPDATE t SET balance = balance + ?, key = random() WHERE id = ?", transfers)
     db.commit()
@@ -79,12 +80,14 @@ def sqlite():
     with Scene():
         deploy(*PYTHON, SQLITE)
         for _ in range(int(os.environ.get("BACKUP_RUNS", "2"))):
+            start = time.time()
             shell(BACK_UP)
+            commits = [t for t in map(float, kubectl("logs", "app-0").split()[1:]) if t > start]
             with closing(sqlite3.connect(restored_copy() / "db")) as db:
                 equal(db.execute("PRAGMA integrity_check").fetchall(), [("ok",)])
                 equal(db.execute("SELECT count(*), sum(balance) FROM t").fetchone(), (100_000, 0))
-            # For `bench pause`.
-            print("pause", re.findall(r"pause of (\d+) ms", shell("cat /var/log/podmesh.log"))[-1])
+            # For `bench pause`: the application's longest wait, beyond its own sleep.
+            print("pause", round(max(b - a for a, b in pairwise(commits)) * 1000) - 100)
         expect(int(listing()["backups"][-1]["size"]) > 100_000_000)
 
 

@@ -5,6 +5,7 @@ import JSON
 import Kubelet
 import Objects
 import Store
+import StoreViews
 
 /// What the kubelet wants to be told of besides its Pods and its Node.
 struct ObservedDocuments: Sendable {
@@ -16,7 +17,7 @@ struct ObservedDocuments: Sendable {
     var architectures: [String: String] = [:]
 }
 
-extension DaemonCore {
+extension NodeRole {
     mutating func perform(
         _ effect: KubeletEffect, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
@@ -25,7 +26,7 @@ extension DaemonCore {
         case .write(let ticket, let write):
             // A leader that was removed would put its Node back before the others bar it. Its
             // kubelet may wait for the answer: nothing of it counts any more.
-            guard !isRemoved else { return }
+            guard !node.isRemoved else { return }
             // The kubelet repeats a confirmation until it sees it.
             if let revision = Mobility.revision(confirmedBy: write),
                 !mayConfirmFencing(ofRevision: revision)
@@ -34,9 +35,9 @@ extension DaemonCore {
             }
             accept(.kubelet(ticket, write), at: now, into: &out)
         case .observe(let documents, let namespaces):
-            observe(documents, namespaces, at: now)
+            node.observe(documents, namespaces, at: now)
         case .requestToken(let ticket, let request):
-            requestPodToken(ticket, request, at: now, into: &out)
+            requestToken(ticket, request, at: now, into: &out)
         case .configureNetwork(let ticket, let podCIDR):
             out.append(.configureNetwork(ticket, podCIDR: podCIDR))
         case .podsEnded: out.append(.podsEnded)
@@ -47,9 +48,9 @@ extension DaemonCore {
         case .mark(let text): out.append(.mark(text))
         }
     }
+}
 
-    // MARK: The kubelet's view
-
+extension NodeCore {
     /// Hands over everything at once: at the start, and when the Store was replaced.
     mutating func restartKubeletView(at now: Instant) {
         let name = configuration.name.text
@@ -110,7 +111,7 @@ extension DaemonCore {
         if !documents.isEmpty { stepKubelet(.documentsChanged(documents), at: now) }
     }
 
-    private mutating func observe(
+    mutating func observe(
         _ documents: [ObjectKey], _ namespaces: [String], at now: Instant
     ) {
         let fresh = documents.filter { !observed.documents.contains($0) }
@@ -124,7 +125,7 @@ extension DaemonCore {
     }
 
     func object(_ key: ObjectKey) -> JSON? {
-        localSnapshot[Key(key)].flatMap(Self.object)
+        sharedPart(key, localSnapshot[key]?.object)
     }
 
     private mutating func tellServices(of namespaces: [String], at now: Instant) {
@@ -141,77 +142,12 @@ extension DaemonCore {
         var pods: [(ObjectKey, JSON)] = []
         localSnapshot.forEach(in: .resource(group: "", resource: "pods")) { key, document in
             if ownMention.isFound(in: document.bytes), let key = objectKey(key),
-                let json = Self.object(document), Pod(json).nodeName == configuration.name.text
+                let json = document.object, Pod(json).nodeName == configuration.name.text
             {
                 pods.append((key, json))
             }
             return true
         }
         return pods
-    }
-
-    // MARK: Tokens
-
-    private mutating func requestPodToken(
-        _ ticket: Ticket, _ request: TokenRequest, at now: Instant,
-        into out: inout Outbox<DaemonEffect>
-    ) {
-        if isRecalling, var token = worker?.tokens[request] {
-            // The kubelet asks again when the cluster is back.
-            token.expiresAt = wallTime + .minutes(60)
-            return stepKubelet(.token(ticket, .success(token)), at: now)
-        }
-        guard worker == nil else {
-            return askServer(.token(request), for: .token(ticket, request), at: now, into: &out)
-        }
-        switch tokenIssue(for: request, of: configuration.name) {
-        case .success(let issue): out.append(.issuePodToken(ticket, issue))
-        case .failure(let error): stepKubelet(.token(ticket, .failure(error)), at: now)
-        }
-    }
-
-    /// A kubelet gets a token by the same rules as a client that asks for one in its name.
-    mutating func tokenIssue(
-        for request: TokenRequest, of node: MachineName
-    ) -> Result<TokenIssue, StatusError> {
-        guard [request.namespace, request.serviceAccount].allSatisfy(Self.isPathSegment) else {
-            return .failure(StatusError(.badRequest, "invalid name of a ServiceAccount"))
-        }
-        let audiences: JSON = request.audience.isEmpty ? [] : [.string(request.audience)]
-        let body: JSON = [
-            "apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest",
-            "spec": [
-                "audiences": audiences,
-                "expirationSeconds": .integer(request.expirationSeconds),
-                "boundObjectRef": [
-                    "apiVersion": "v1", "kind": "Pod", "name": .string(request.podName),
-                    "uid": .string(request.podUID),
-                ],
-            ],
-        ]
-        let path =
-            "/api/v1/namespaces/\(request.namespace)/serviceaccounts/"
-            + "\(request.serviceAccount)/token"
-        let post = APIRequest(
-            .post, path, contentType: "application/json", body: body.bytes,
-            credential: .user(.machine(node.text)))
-        // What the API keeps of a Store cannot go back to an earlier state.
-        let current: APICore? = isRecalling ? api : nil
-        defer { if let current { api = current } }
-        switch api.handle(post, snapshot: localSnapshot, at: wallTime) {
-        case .issueToken(let issue): return .success(issue)
-        case .respond(let response):
-            let message = (try? JSON(parsing: response.body))?["message"]?.string
-            return .failure(StatusError(.notFound, message ?? Self.noToken))
-        case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .gossip,
-            .failover, .ask:
-            return .failure(StatusError(.internalError, Self.noToken))
-        }
-    }
-
-    private static let noToken: String = "failed to issue a ServiceAccount token"
-
-    private static func isPathSegment(_ name: String) -> Bool {
-        StringFormat.dnsSubdomain.faults(of: name).isEmpty
     }
 }

@@ -4,7 +4,7 @@ package import JSON
 package import Kubelet
 
 /// What a kubelet tells of itself.
-extension DaemonCore {
+extension NodeCore {
     /// What the kubelet measured last.
     package var machineStatistics: MachineStatistics? { kubelet.statistics.newest }
 

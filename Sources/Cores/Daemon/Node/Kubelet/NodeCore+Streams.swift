@@ -5,7 +5,7 @@ import Kubelet
 import Objects
 
 /// Requests whose answers come from containers, other machines or servers behind the API.
-extension DaemonCore {
+extension NodeCore {
     /// Containers outlive a daemon, so a request for one waits a few seconds for a new daemon's
     /// first container list.
     func awaitsKubelet(_ stream: StreamRequest, evaluations: Int) -> Bool {

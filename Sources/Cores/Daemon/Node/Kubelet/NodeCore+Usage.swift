@@ -27,7 +27,7 @@ extension PodUsage {
     }
 }
 
-extension DaemonCore {
+extension NodeCore {
     /// What this machine used between its last two readings; nil while there are fewer.
     package var usageReport: UsageReport? {
         guard let newest = kubelet.statistics.newest, let previous = kubelet.statistics.previous

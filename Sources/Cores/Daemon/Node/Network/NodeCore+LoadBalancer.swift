@@ -8,7 +8,7 @@ import Services
 import Store
 
 /// Connects ``AddressAnnouncer`` to the other cores.
-extension DaemonCore {
+extension NodeCore {
     /// Reads the pool, and whether this node's label excludes it.
     mutating func reloadLoadBalancer() {
         let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
@@ -54,18 +54,15 @@ extension DaemonCore {
         announcer.addresses = announcer.pool.isEmpty ? [] : services.balancedAddresses
     }
 
-    mutating func reviewAnnouncements(at now: Instant, into out: inout Outbox<DaemonEffect>) {
+    @discardableResult
+    mutating func reviewAnnouncements(at now: Instant, into out: inout Outbox<DaemonEffect>)
+        -> AddressAnnouncer.Review?
+    {
         announcer.canServe = routes.isLoaded && services.areServicesKnown && !isDeparting
-        guard let deadline = announcer.deadline, deadline <= now else { return }
+        guard let deadline = announcer.deadline, deadline <= now else { return nil }
         let review: AddressAnnouncer.Review = announcer.review(at: now)
         if let addresses = review.announcement { out.append(.announceAddresses(addresses)) }
         publishTags(at: now)
-        guard leadership.isControlling else { return }
-        for balanced in review.unreachable {
-            warn(
-                about: balanced.service, "AddressNotAnnounced",
-                "no live node has an interface in the subnet of \(balanced.address); correct "
-                    + "loadBalancer.addresses in the configuration", at: now)
-        }
+        return review
     }
 }

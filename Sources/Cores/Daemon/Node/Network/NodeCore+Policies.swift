@@ -4,6 +4,7 @@ import Kubelet
 import Objects
 import Services
 import Store
+import StoreViews
 
 /// What this machine makes of the cluster's NetworkPolicies.
 struct PolicyState: Sendable {
@@ -22,7 +23,7 @@ struct PolicyState: Sendable {
     }
 }
 
-extension DaemonCore {
+extension NodeCore {
     /// Begins anew with what the Store says now.
     mutating func restartPolicies() {
         policyState = PolicyState(isStale: true, isFollowing: true)
@@ -44,7 +45,7 @@ extension DaemonCore {
         let part = localSnapshot.list(
             KeyRange(.pods), after: load.last, limit: countMax)
         for (key, document) in part {
-            guard let key = objectKey(key), let json = Self.object(document) else { continue }
+            guard let key = objectKey(key), let json = document.object else { continue }
             notePolicies(of: key, json)
         }
         let isWhole = part.count < countMax
@@ -85,6 +86,7 @@ extension DaemonCore {
     private mutating func notePolicies(of key: ObjectKey, _ json: JSON?) {
         let address = key.resource == .pods ? kubelet.ownPod(key)?.address : nil
         let machine = configuration.name.text
+        let json: JSON? = sharedPart(key, json)
         let isNews = policyState.policies?.update(key, json, on: machine, address: address)
         if isNews == true { policyState.isStale = true }
     }

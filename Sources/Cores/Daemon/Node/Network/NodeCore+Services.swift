@@ -5,16 +5,13 @@ import Objects
 import Services
 import Store
 
-extension DaemonCore {
-    mutating func wakeServices(at now: Instant) {
-        if services.wake(at: now) {
-            if !observed.hasStarted { restartPolicies() }
-            // Where nobody speaks of Services, an old Store is better than none.
-            if worker == nil, observed.hasStarted || !services.areServicesKnown {
-                services.recovery = AssignmentRecovery(store.snapshot, rowBytesMax: rowBytesMax)
-            }
-        }
-        publishMissingAssignments(at: now)
+extension NodeCore {
+    /// Returns whether the wait for the first Services has ended.
+    @discardableResult
+    mutating func wakeServices(at now: Instant) -> Bool {
+        guard services.wake(at: now) else { return false }
+        if !observed.hasStarted { restartPolicies() }
+        return true
     }
 
     mutating func wakeConnections(at now: Instant, into out: inout Outbox<DaemonEffect>) {
@@ -23,17 +20,6 @@ extension DaemonCore {
             MachineName(name).flatMap { gossip.contact($0)?.lastHeard }
         }
         if let sweep { out.append(.sweepConnections(sweep)) }
-    }
-
-    /// Adds the rows that the Store has and the table lacks: those who know them may be away, and
-    /// after a restart of all machines there may be more than rumors carry in time.
-    private mutating func publishMissingAssignments(at now: Instant) {
-        guard var recovery = services.recovery.take(), !leadership.isControlling else { return }
-        let limit: Int = configuration.limits.controlLoadMax
-        for row in recovery.nextRows(missingFrom: gossip.table, limit: limit) {
-            stepGossip(.publish(row), at: now)
-        }
-        if !recovery.isDone { services.recovery = recovery }
     }
 
     /// Keeps the routes to the Pods of every other machine, what zones the machines are in, and
@@ -55,7 +41,7 @@ extension DaemonCore {
                 }
                 reloadLoadBalancer()
             }
-            noteNodeZone(key.name, json)
+            services.setTopologyZone(Self.zone(ofNode: json), ofNode: key.name)
             if let member = MachineName(key.name).flatMap({ gossip[$0] }), member.isWorker {
                 noteAnnouncer(member, at: now)
             }
@@ -75,7 +61,7 @@ extension DaemonCore {
         for (key, json) in objects(in: .resource(group: "", resource: "nodes")) {
             routes[key.name] = route(json)
             connections.note(Node(json), named: key.name, at: now)
-            noteNodeZone(key.name, json)
+            services.setTopologyZone(Self.zone(ofNode: json), ofNode: key.name)
         }
         self.routes.load(routes, into: &out)
         connections.noteDeletions(except: Set(routes.keys), at: now)
@@ -89,10 +75,8 @@ extension DaemonCore {
         reloadLoadBalancer()
     }
 
-    private mutating func noteNodeZone(_ name: String, _ json: JSON?) {
-        let zone = json?["metadata"]?["labels"]?["topology.kubernetes.io/zone"]?.string
-        services.setTopologyZone(zone, ofNode: name)
-        if let node = MachineName(name) { membership.noteZone(zone, of: node) }
+    static func zone(ofNode json: JSON?) -> String? {
+        json?["metadata"]?["labels"]?["topology.kubernetes.io/zone"]?.string
     }
 
     /// Addresses are read and written anew: a machine says its own, and the kernel's tools would
@@ -109,7 +93,7 @@ extension DaemonCore {
             routes.own.tunnelPeers[node.name], TunnelPeers(node)[configuration.name.text])
         var route: PodRoute = PodRoute(
             podCIDR: podCIDR.description, gateway: gateway.description, wireGuard: wireGuard)
-        route.isProbed = TunnelPeers.isUnderstood(by: node)
+        route.isProbed = node.release.supports(.pathProbes)
         guard wireGuard == nil else { return route }
         route.isTunnelled = !isNear || (route.isProbed && stage == .inUse)
         route.triesTunnel = isNear && route.isProbed && stage == .trial

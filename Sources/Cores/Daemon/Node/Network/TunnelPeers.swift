@@ -27,6 +27,4 @@ package struct TunnelPeers: Sendable, Equatable {
     package var text: String {
         stages.map { $1 == .trial ? "\($0)?" : $0 }.sorted().joined(separator: ",")
     }
-
-    static func isUnderstood(by node: Node) -> Bool { node.runs(atLeast: [0, 16]) }
 }

@@ -7,7 +7,7 @@ package enum HeavyWorkPolicy {
     package static let bytesMin: Int = 64 * 1024
 
     /// The response to a request that ``HeavyWorkQueue`` rejects.
-    package static var rejection: StatusError { DaemonCore.tooManyRequests }
+    package static var rejection: StatusError { ServerCore.tooManyRequests }
 
     /// Clients without a verified identity share one queue.
     package static func client(of credential: Credential) -> [UInt8] {

@@ -4,25 +4,25 @@ import Store
 
 /// The road of a call: a transaction goes into the log as it is, a read waits for the read index.
 /// No document is parsed on it.
-extension DaemonCore {
+extension ServerCore {
     mutating func onCall(
         _ ticket: Ticket, _ call: StoreCall, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        guard pending.count < configuration.limits.pendingMax else {
+        guard node.pending.count < configuration.limits.pendingMax else {
             out.append(.answerCall(ticket, .refused(.overloaded)))
             return
         }
         let expires = now + configuration.limits.requestTimeout
         switch call {
         case .transact(let body):
-            let number = tickets.next()
+            let number = node.tickets.next()
             let entry = PendingTable.Entry(
                 origin: .call(ticket, nil), phase: propose(body: body, nil), expires: expires)
-            pending.insert(
+            node.pending.insert(
                 number, entry, attention: now + configuration.limits.proposalRepeat)
         case .read(let key):
-            let number = enter(.call(ticket, key), .awaitingReadIndex, until: expires)
+            let number = node.enter(.call(ticket, key), .awaitingReadIndex, until: expires)
             stepRaft(.readIndex(number), at: now)
         }
     }
@@ -31,10 +31,10 @@ extension DaemonCore {
     mutating func answerRead(
         _ number: Ticket, _ ticket: Ticket, _ key: Key, into out: inout Outbox<DaemonEffect>
     ) {
-        pending.remove(number)
+        node.pending.remove(number)
         let answer: StoreAnswer =
-            store.snapshot[key].map { .document($0.bytes, modRevision: $0.modRevision) }
-            ?? .absent(store.revision)
+            node.store.snapshot[key].map { .document($0.bytes, modRevision: $0.modRevision) }
+            ?? .absent(node.store.revision)
         out.append(.answerCall(ticket, answer))
     }
 
@@ -43,7 +43,7 @@ extension DaemonCore {
         _ number: Ticket, _ ticket: Ticket, _ result: TransactionResult,
         into out: inout Outbox<DaemonEffect>
     ) {
-        pending.remove(number)
+        node.pending.remove(number)
         let answer: StoreAnswer =
             switch result {
             case .committed(let revision): .committed(revision)

@@ -5,7 +5,7 @@ import Store
 
 /// Requests of clients take seats before they take the road of ``onRequest(_:_:at:into:)``, so that
 /// who floods the machine waits, and everybody else does not.
-extension DaemonCore {
+extension ServerCore {
     static let tooManyRequests = StatusError(
         .tooManyRequests, "Too many requests, please try again later.", retryAfterSeconds: 1)
 
@@ -17,7 +17,7 @@ extension DaemonCore {
             return onRequest(ticket, request, at: now, into: &out)
         }
         shareSeats(at: now, into: &out)
-        let flow = api.flow(of: request, snapshot: store.snapshot, at: wallTime)
+        let flow = node.api.flow(of: request, snapshot: node.store.snapshot, at: node.wallTime)
         if takesSeat(ticket, request, flow, at: now, into: &out) {
             admit(ticket, request, at: now, into: &out)
         }
@@ -34,12 +34,12 @@ extension DaemonCore {
             guard takesSeat(ticket, request, write.flow, at: now, into: &out) else { return }
         }
         onEvaluatedRequest(ticket, request, write.commit, at: now, into: &out)
-        if pending.number(ofClient: ticket) == nil { pending.noteFinished(ticket) }
+        if node.pending.number(ofClient: ticket) == nil { node.pending.noteFinished(ticket) }
     }
 
     /// Takes other priority levels into account when there are any.
     private mutating func shareSeats(at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        guard let levels = api.changedLevels(store.snapshot) else { return }
+        guard let levels = node.api.changedLevels(node.store.snapshot) else { return }
         beginScans(scans.configure(levels), at: now, into: &out)
         for next in seats.configure(levels) {
             guard let request = seats.unpark(next) else { continue }
@@ -52,7 +52,7 @@ extension DaemonCore {
         _ ticket: Ticket, _ request: APIRequest, _ flow: FlowIdentity?, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) -> Bool {
-        let bytesMax: Int = configuration.limits.pendingBytesMax - pending.bytes
+        let bytesMax: Int = configuration.limits.pendingBytesMax - node.pending.bytes
         switch seats.arrive(ticket, request, flow, bytesMax: bytesMax, at: now) {
         case .admitted: return true
         case .parked: break
@@ -69,13 +69,13 @@ extension DaemonCore {
         guard !request.bypassesAuthorizer else { return out.append(.seated(ticket)) }
         onRequest(ticket, request, at: now, into: &out)
         // What was answered at once never stood in the table.
-        if pending.number(ofClient: ticket) == nil { pending.noteFinished(ticket) }
+        if node.pending.number(ofClient: ticket) == nil { node.pending.noteFinished(ticket) }
     }
 
     /// Gives the seats of requests that are done to those that wait.
     mutating func passSeatsOn(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         while true {
-            let finished = pending.takeFinishedClients()
+            let finished = node.pending.takeFinishedClients()
             guard !finished.isEmpty else { return }
             for ticket in finished {
                 for next in seats.finish(ticket) {
@@ -96,6 +96,6 @@ extension DaemonCore {
     /// A client that has gone needs neither seat nor place.
     mutating func forgetSeat(of ticket: Ticket) {
         _ = seats.unpark(ticket)
-        pending.noteFinished(ticket)
+        node.pending.noteFinished(ticket)
     }
 }

@@ -4,12 +4,12 @@ import Objects
 import Store
 
 /// Reads of large collections leave the loop once the Store is as new as they need it.
-extension DaemonCore {
+extension ServerCore {
     mutating func queueScan(
         _ ticket: Ticket, _ request: APIRequest, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        let flow = api.flow(of: request, snapshot: store.snapshot, at: wallTime)
+        let flow = node.api.flow(of: request, snapshot: node.store.snapshot, at: node.wallTime)
         let hasRoom =
             scans.waitingBytes + request.body.count <= configuration.limits.pendingBytesMax
         switch hasRoom ? scans.arrive(ticket, request, flow, at: now) : .refused {
@@ -25,10 +25,10 @@ extension DaemonCore {
     ) {
         for (ticket, request) in turns {
             prepareAPI(for: request, at: now)
-            api.refresh(from: store.snapshot)
+            node.api.refresh(from: node.store.snapshot)
             let scan = Scan(
-                request: request, api: api, snapshot: snapshot(for: request), wall: wallTime,
-                random: Random(seed: seeds.next()))
+                request: request, api: node.api, snapshot: snapshot(for: request),
+                wall: node.wallTime, random: Random(seed: node.seeds.next()))
             out.append(.scan(ticket, scan))
         }
     }

@@ -3,14 +3,14 @@ import Base
 import Objects
 import Store
 
-extension DaemonCore {
+extension ServerCore {
     /// - Parameter initialEvents: nil when they are still to be made.
     mutating func beginWatch(
         _ ticket: Ticket, _ stream: WatchStream, of client: Credential, initialEvents: [UInt8]?,
         at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
         let limits = configuration.limits
-        let user = user(of: client, at: wallTime).flatMap { $0.isMaster ? nil : $0.name }
+        let user = node.user(of: client, at: node.wallTime).flatMap { $0.isMaster ? nil : $0.name }
         guard watches.count < limits.watchesMax,
             user.map(watches.count(of:)) ?? 0 < limits.watchesPerUserMax
         else {
@@ -23,15 +23,15 @@ extension DaemonCore {
         var stream = stream
         out.append(.beginWatch(ticket, contentType: stream.contentType))
         guard let missed = missedChanges(of: stream) else {
-            out.append(.watchBytes([ticket], stream.expired(oldest: store.revision)))
+            out.append(.watchBytes([ticket], stream.expired(oldest: node.store.revision)))
             out.append(.endWatch(ticket))
             return
         }
-        var backlog = api.backlog(of: stream, at: wallTime)
+        var backlog = node.api.backlog(of: stream, at: node.wallTime)
         if backlog != nil {
-            backlog?.begin(stream, store.snapshot, missed: missed)
+            backlog?.begin(stream, node.store.snapshot, missed: missed)
         } else {
-            var bytes = initialEvents ?? stream.initialEvents(store.snapshot)
+            var bytes = initialEvents ?? stream.initialEvents(node.store.snapshot)
             for change in missed { bytes += stream.event(for: change) ?? [] }
             if !bytes.isEmpty { out.append(.watchBytes([ticket], bytes)) }
         }
@@ -45,8 +45,8 @@ extension DaemonCore {
     /// The changes since the revision that the client knows; nil when those are forgotten.
     private func missedChanges(of stream: WatchStream) -> [Change]? {
         let broken = brokenTransaction(of: stream)
-        guard stream.start < store.revision else { return broken }
-        let missed = store.changes(after: stream.start, in: stream.range, limit: .max)
+        guard stream.start < node.store.revision else { return broken }
+        let missed = node.store.changes(after: stream.start, in: stream.range, limit: .max)
         guard case .changes(let changes, _) = missed else { return nil }
         return broken.isEmpty ? changes : broken + changes
     }
@@ -58,7 +58,8 @@ extension DaemonCore {
         guard stream.goesOn, stream.start > .zero else { return [] }
         let before = Revision(stream.start.number - 1)
         // One revision is never cut in two, so a limit of one gives all its changes.
-        guard case .changes(let found, _) = store.changes(after: before, in: stream.range, limit: 1)
+        guard case .changes(let found, _) =
+            node.store.changes(after: before, in: stream.range, limit: 1)
         else { return [] }
         let changes = found.prefix { $0.revision == stream.start }
         return changes.count > 1 ? Array(changes) : []
@@ -71,7 +72,7 @@ extension DaemonCore {
                 advanceWatch(audience, into: &out)
                 continue
             }
-            if let told = watches.event(audience, for: &events, at: wallTime) {
+            if let told = watches.event(audience, for: &events, at: node.wallTime) {
                 out.append(.watchBytes(told.tickets, told.bytes))
             }
         }
@@ -80,13 +81,13 @@ extension DaemonCore {
     /// Tells watches whose objects a webhook converts what can be told by now.
     mutating func advanceWatch(_ audience: UInt64, into out: inout Outbox<DaemonEffect>) {
         guard let (told, bytes, progress) = watches.advance(
-            audience, by: api, store.snapshot, at: wallTime)
+            audience, by: node.api, node.store.snapshot, at: node.wallTime)
         else { return }
         if !bytes.isEmpty { out.append(.watchBytes(told, bytes)) }
         switch progress {
         case .resting: break
         case .asks(let calls):
-            let number = tickets.next()
+            let number = node.tickets.next()
             watches.expectAnswer(under: number, audience)
             for call in calls { out.append(.callWebhook(number, call)) }
         case .fails(let error):
@@ -103,7 +104,7 @@ extension DaemonCore {
             guard let entry = watches.entries[ticket] else { continue }
             // A watch ends with a bookmark, too, so that its client goes on from a young revision.
             if entry.nextBookmark != nil, !watches.isBehind(ticket) {
-                out.append(.watchBytes([ticket], watches.bookmark(ticket, store.revision)))
+                out.append(.watchBytes([ticket], watches.bookmark(ticket, node.store.revision)))
             }
             guard now < entry.ends else {
                 watches.remove(ticket)

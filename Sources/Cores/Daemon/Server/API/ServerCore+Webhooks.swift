@@ -3,26 +3,26 @@ import APIServer
 import Base
 
 /// Writes that webhooks must be asked about wait in the table like all others.
-extension DaemonCore {
+extension ServerCore {
     mutating func ask(
         _ calls: [WebhookCall], _ answers: WebhookAnswers, _ number: Ticket, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        if case .client(let ticket, _) = pending[number]?.origin, !hasRoomToWait {
-            pending.remove(number)
+        if case .client(let ticket, _) = node.pending[number]?.origin, !hasRoomToWait {
+            node.pending.remove(number)
             out.append(.respond(ticket, .status(Self.tooManyRequests)))
             return
         }
         let longest = calls.map(\.timeout).max() ?? .zero
-        pending.suspend(
+        node.pending.suspend(
             number, for: answers, until: now + longest + configuration.limits.writeTimeout)
         for call in calls { out.append(.callWebhook(number, call)) }
     }
 
     /// A webhook that does not answer leaves half of the table to requests that need none.
     private var hasRoomToWait: Bool {
-        pending.clientCount <= configuration.limits.pendingMax / 2
-            && pending.bytes <= configuration.limits.pendingBytesMax / 2
+        node.pending.clientCount <= configuration.limits.pendingMax / 2
+            && node.pending.bytes <= configuration.limits.pendingBytesMax / 2
     }
 
     mutating func onWebhookAnswered(
@@ -32,7 +32,7 @@ extension DaemonCore {
         if let audience = watches.hear(answer, to: uid, number) {
             return advanceWatch(audience, into: &out)
         }
-        guard pending.hear(answer, to: uid, number) else { return }
+        guard node.pending.hear(answer, to: uid, number) else { return }
         evaluate(number, at: now, into: &out)
     }
 }

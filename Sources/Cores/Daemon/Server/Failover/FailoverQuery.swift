@@ -14,9 +14,9 @@ package struct FailoverQuery: Sendable {
     private let voters: [String]
     private let configuration: ControlConfiguration
 
-    package init(_ core: DaemonCore) {
-        snapshot = core.store.snapshot
-        let members: [MachineName] = core.gossip.sortedMembers.map(\.name)
+    package init(_ core: ServerCore) {
+        snapshot = core.node.store.snapshot
+        let members: [MachineName] = core.node.gossip.sortedMembers.map(\.name)
         alive = Set(members.filter(core.liveness.isAlive).map(\.text))
         voters = core.raft.membership.voters.map(\.text)
         configuration = core.configuration.control
@@ -27,7 +27,7 @@ package struct FailoverQuery: Sendable {
         let objects = FailoverForecast.resources.lazy.flatMap { resource in
             snapshot.list(.resource(group: resource.group, resource: resource.plural)).lazy
                 .compactMap { key, document -> (ObjectKey, StoredObject)? in
-                    DaemonCore.stored(document, nil).map {
+                    ServerCore.stored(document, nil).map {
                         (ObjectKey(resource, namespace: key.namespace, name: key.name), $0)
                     }
                 }

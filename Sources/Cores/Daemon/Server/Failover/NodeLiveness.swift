@@ -57,6 +57,10 @@ package struct NodeLiveness: Sendable {
 
     package func isAlive(_ name: MachineName) -> Bool { records[name]?.status == .alive }
 
+    func names(_ status: Status) -> Set<String> {
+        Set(records.filter { $1.status == status }.keys.map(\.text))
+    }
+
     package mutating func onGossip(_ member: GossipMember, at now: Instant) -> [Effect] {
         let name = member.name
         let status = Self.status(of: member.status)

@@ -2,12 +2,14 @@ import APIServer
 import Base
 import Control
 import Gossip
+import JSON
 import Objects
 import Raft
 import Store
+import StoreViews
 
 /// Connects ``NodeLiveness`` and ``VirtualAddress`` to the other cores.
-extension DaemonCore {
+extension ServerCore {
     /// Nodes renew their Leases as often as Kubernetes' kubelets do, to whoever looks.
     private static let leasePeriodSeconds: Int64 = 10
 
@@ -16,8 +18,9 @@ extension DaemonCore {
             switch effect {
             case .changed(let name, let status, let since):
                 isAddressStale = true
-                api.lostNodes.remove(name.text)
-                if status == .failed { api.lostNodes.insert(name.text) }
+                node.viewVersion += 1
+                node.api.lostNodes.remove(name.text)
+                if status == .failed { node.api.lostNodes.insert(name.text) }
                 stepControl(.peerStatus(name, status, since: since), at: now)
             case .shun(let name, let contact):
                 stepRaft(.shun(name), at: now)
@@ -29,7 +32,7 @@ extension DaemonCore {
 
     mutating func wakeLiveness(at now: Instant) {
         guard let deadline = liveness.deadline, deadline <= now else { return }
-        let snapshot = store.snapshot
+        let snapshot = node.store.snapshot
         func nodes() -> [MachineName] {
             snapshot.list(.resource(group: "", resource: "nodes"))
                 .compactMap { MachineName($0.key.name) }
@@ -47,27 +50,40 @@ extension DaemonCore {
     /// period: others may have heard it when this node has not, as each probes few.
     func machineContacts(at now: Instant) -> MachineContacts {
         let period = Self.leasePeriodSeconds
-        let recent = WallTime(seconds: wallTime.seconds / period * period)
+        let recent = WallTime(seconds: node.wallTime.seconds / period * period)
         var times: [String: WallTime] = [:]
-        for name in gossip.sortedMembers.map(\.name) {
-            let heard = gossip.contact(name)?.lastHeard.map { wallTime + ($0 - now) }
+        for name in node.gossip.sortedMembers.map(\.name) {
+            let heard = node.gossip.contact(name)?.lastHeard.map { node.wallTime + ($0 - now) }
             times[name.text] = liveness.isAlive(name) ? recent : heard
         }
         return MachineContacts(times)
     }
 
-    /// Whether the node is known to run a version after 0.13.
-    func isUpgraded(_ name: MachineName) -> Bool { gossip[name]?.isUpgraded ?? false }
+    func honoursLeases(_ name: MachineName) -> Bool {
+        node.gossip[name]?.release.supports(.leases) ?? false
+    }
+
+    var daemonView: DaemonView {
+        var result: DaemonView = DaemonView(node.store.snapshot)
+        (result.isCurrent, result.hasLeader) = (node.api.hasBeenCurrent, upstream != nil)
+        result.alive = liveness.names(.alive)
+        // Ceph outlives a daemon that only restarts.
+        result.lost = liveness.names(.left).filter {
+            Node(node.store.snapshot[ObjectKey(.nodes, name: $0)]?.object ?? [:]).isShuttingDown
+        }.union(liveness.names(.failed))
+        return result
+    }
 
     mutating func reviewVirtualAddress(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         isAddressStale = false
         let view = VirtualAddress.View(
             leadingTerm: raft.role == .leader ? raft.term : nil,
             rivals: virtualAddress.otherHolders.filter { liveness.isAlive($0.key) }.values.sorted(),
-            mustYield: isLeaving || raft.leader.map { !isUpgraded($0) } ?? false,
+            mustYield: node.isLeaving || raft.leader.map { !honoursLeases($0) } ?? false,
             leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
         guard let holds = virtualAddress.review(view, at: now) else { return }
         out.append(.holdVirtualAddress(holds))
-        publishTags(at: now)
+        node.addressTerm = virtualAddress.term
+        node.publishTags(at: now)
     }
 }

@@ -6,35 +6,32 @@ import Kubelet
 import Objects
 import Raft
 import Store
+import StoreViews
 
 /// What a server does for workers: connects ``FeedServer`` to the API and the identities.
-extension DaemonCore {
+extension ServerCore {
     mutating func withFeeds(
         at now: Instant, into out: inout Outbox<DaemonEffect>,
         _ body: (inout FeedServer, StoreCore, inout [FeedServer.Effect]) -> Void
     ) {
         var effects: [FeedServer.Effect] = []
-        body(&feeds, store, &effects)
+        body(&feeds, node.store, &effects)
         for effect in effects {
             switch effect {
-            case .send(let name, let message): send(FeedCodec.encode(message), to: name, into: &out)
-            case .feeding(let names): stepGossip(.feed(names), at: now)
+            case .send(let name, let message):
+                node.send(FeedCodec.encode(message), to: name, into: &out)
+            case .feeding(let names): node.stepGossip(.feed(names), at: now)
             case .synchronize(let call): awaitReadIndex(for: .workerRead(call), at: now)
             case .serve(let call, let request): serve(call, request, at: now, into: &out)
             }
         }
     }
 
-    func send(_ frame: PeerFrame, to name: MachineName, into out: inout Outbox<DaemonEffect>) {
-        guard let address = raftAddress(of: name) else { return }
-        out.append(.sendFeed(to: name, address: address, frame))
-    }
-
     mutating func onFrame(
         _ frame: [UInt8], ofWorker name: MachineName, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        guard worker == nil, feeds.accepts(bytes: frame.count, from: name, at: now),
+        guard feeds.accepts(bytes: frame.count, from: name, at: now),
             let message = try? FeedCodec.decodeWorkerMessage(frame)
         else { return out.append(.mark("frame of a worker rejected")) }
         if case .lease(let lease) = message { return stepRaft(.fromWorker(name, lease), at: now) }
@@ -49,7 +46,7 @@ extension DaemonCore {
         _ call: WorkerCall, _ request: WorkerRequest, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        guard pending.count < configuration.limits.pendingMax else {
+        guard node.pending.count < configuration.limits.pendingMax else {
             return feeds.respond(to: call, .failure(FeedServer.throttled))
         }
         switch request {
@@ -88,22 +85,24 @@ extension DaemonCore {
     mutating func onUnknownRows(
         _ keys: [AssignmentKey], ofWorker name: MachineName, at now: Instant
     ) {
-        guard api.hasBeenCurrent else { return }
-        let snapshot: Snapshot = store.snapshot
+        guard node.api.hasBeenCurrent else { return }
+        let snapshot: Snapshot = node.store.snapshot
         let tombstones: [AssignmentEntry] = keys.filter { !snapshot.hasRow($0) }.map {
             AssignmentEntry(key: $0, revision: snapshot.revision.number, value: .tombstone)
         }
-        stepGossip(.tell(name, tombstones), at: now)
+        node.stepGossip(.tell(name, tombstones), at: now)
     }
 
     /// Without what a worker says of other nodes' Pods, which would mislead the autoscalers.
-    package func vetted(_ report: UsageReport, of node: String) -> UsageReport {
-        guard MachineName(node).flatMap({ identities.records[$0]?.worker }) != nil else {
+    package func vetted(_ report: UsageReport, of name: String) -> UsageReport {
+        guard MachineName(name).flatMap({ node.identities.records[$0]?.worker }) != nil else {
             return report
         }
-        let pods: [Document] = (feeds.shared?.owned[node] ?? []).compactMap { store.snapshot[$0] }
+        let pods: [Document] = (feeds.shared?.owned[name] ?? []).compactMap {
+            node.store.snapshot[$0]
+        }
         var report: UsageReport = report
-        let uids: Set<String> = Set(pods.compactMap(Self.object).map { Pod($0).uid })
+        let uids: Set<String> = Set(pods.compactMap(\.object).map { Pod($0).uid })
         report.pods = report.pods.filter { uids.contains($0.key) }
         return report
     }

@@ -1,8 +1,9 @@
 import Base
 import Gossip
 import JSON
-package import Objects
-package import Store
+import Objects
+import Store
+import StoreViews
 
 /// What every worker gets of the Store, and whose business each Pod and local volume is. A server
 /// keeps it while the cluster has workers, so that it can take over another's at once.
@@ -82,7 +83,8 @@ struct SharedView: Sendable {
             if let owner { owned[owner, default: []].insert(key) }
         }
         // It is only read, so what changes nothing of it is no new version.
-        let shared: Document? = json.flatMap { trimmed(key, $0) }.flatMap { part in
+        let part: JSON? = json.flatMap { Self.trimmed(key, $0, hasPolicies: hasPolicies) }
+        let shared: Document? = part.flatMap { part in
             document.map {
                 Document(
                     bytes: part.bytes, createRevision: $0.createRevision,
@@ -96,7 +98,7 @@ struct SharedView: Sendable {
 
     // MARK: What workers read
 
-    private func trimmed(_ key: Key, _ json: JSON) -> JSON? {
+    static func trimmed(_ key: Key, _ json: JSON, hasPolicies: Bool) -> JSON? {
         let name: [[String]] = [["metadata", "name"], ["metadata", "namespace"]]
         switch key.resource {
         case "nodes": return Self.parts(name + Self.nodeFields, of: json)
@@ -153,19 +155,5 @@ struct SharedView: Sendable {
             if let value = json[path: path] { result[path: path] = value }
         }
         return result
-    }
-}
-
-extension Key {
-    package init(_ key: ObjectKey) {
-        self.init(
-            group: key.resource.group, resource: key.resource.plural, namespace: key.namespace,
-            name: key.name)
-    }
-}
-
-extension KeyRange {
-    init(_ resource: Resource) {
-        self = .resource(group: resource.group, resource: resource.plural)
     }
 }

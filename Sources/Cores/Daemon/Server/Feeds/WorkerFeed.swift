@@ -3,6 +3,7 @@ import JSON
 import Kubelet
 import Objects
 import Store
+import StoreViews
 
 /// A server's session with one worker: which documents are that worker's own, and which of them
 /// and of the ``SharedView`` it is owed.

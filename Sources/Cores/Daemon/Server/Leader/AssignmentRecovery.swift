@@ -2,6 +2,7 @@ import Gossip
 import JSON
 import Objects
 import Store
+import StoreViews
 
 /// Reads the rows of the assignment table from a restarted node's own Store, a page a step, so that
 /// a large cluster does not keep the node from responding to probes.
@@ -31,7 +32,7 @@ struct AssignmentRecovery: Sendable {
             where resource != .pods || table[.pod(key.namespace, key.name)] == nil {
                 rows += publisher.update(
                     ObjectKey(resource, namespace: key.namespace, name: key.name),
-                    DaemonCore.object(document), revision: snapshot.revision.number)
+                    document.object, revision: snapshot.revision.number)
             }
             left -= page.count
             cursor = left > 0 ? nil : page.last?.key

@@ -14,7 +14,7 @@ package enum ExtensionAnswer: Sendable, Equatable {
 
 /// Servers that extend the API: the leader asks them what they have, and keeps that in the Store,
 /// where every machine finds it.
-extension DaemonCore {
+extension ServerCore {
     mutating func onExtensionAnswered(
         _ ticket: Ticket, _ name: String, _ answer: ExtensionAnswer, at now: Instant
     ) {
@@ -33,7 +33,7 @@ extension DaemonCore {
     private mutating func keep(_ discovery: RemoteDiscovery, of name: String) {
         let document = discovery.document(of: name)
         let key = RemoteDiscovery.key(of: name)
-        guard !document.isEmpty, store.snapshot[key]?.bytes != document else { return }
+        guard !document.isEmpty, node.store.snapshot[key]?.bytes != document else { return }
         let owner = Key(
             group: Resource.apiServices.group, resource: Resource.apiServices.plural, name: name)
         _ = propose(body: Transaction.body([.present(owner)], [.put(key, document)]), nil)
@@ -42,7 +42,7 @@ extension DaemonCore {
     /// The APIService is gone, and with it what its server had.
     mutating func forgetDiscovery(of name: String) {
         let key = RemoteDiscovery.key(of: name)
-        guard store.snapshot[key] != nil else { return }
+        guard node.store.snapshot[key] != nil else { return }
         _ = propose(body: Transaction.body([], [.delete(key)]), nil)
     }
 }

@@ -2,26 +2,27 @@ import Base
 import Control
 import Gossip
 import Objects
+import Services
 import Store
 
 /// What this node publishes in the assignment table.
-extension DaemonCore {
+extension ServerCore {
     /// Nodes of version 0.13 ignore larger rows, and would keep the endpoints of an older one.
     var rowBytesMax: Int {
-        gossip.members.sorted.contains { $0.isLive && !$0.takesLargeTables }
+        node.gossip.members.sorted.contains { $0.isLive && !$0.release.supports(.largeTables) }
             ? GossipLimits.datagramEntryBytesMax : GossipLimits.entryBytesMax
     }
 
     /// A new leader repeats what the table should say; rows that it says already are no news.
     mutating func republishAssignments(at now: Instant) {
         publisher.rowBytesMax = rowBytesMax
-        rowReview.begin(gossip.table.liveKeys + publisher.keys)
+        rowReview.begin(node.gossip.table.liveKeys + publisher.keys)
         reviewRows(at: now)
     }
 
     mutating func reviewRows(at now: Instant) {
         guard !rowReview.isDone else { return }
-        let revision: UInt64 = store.snapshot.revision.number
+        let revision: UInt64 = node.store.snapshot.revision.number
         var review: RowReview = rowReview
         rowReview = RowReview()
         let keys: Set<AssignmentKey> = review.checkPage(limit: configuration.limits.rowReviewMax) {
@@ -32,7 +33,7 @@ extension DaemonCore {
     }
 
     private func isNotable(_ row: AssignmentEntry) -> Bool {
-        gossip.table[row.key]?.value != row.value || publisher.omittedEndpoints(of: row) > 0
+        node.gossip.table[row.key]?.value != row.value || publisher.omittedEndpoints(of: row) > 0
     }
 
     /// Publishes the rows anew when the last node of version 0.13 has gone, or one has come.
@@ -46,16 +47,19 @@ extension DaemonCore {
     /// the Store. What the Store says otherwise is said again.
     mutating func contradict(_ row: AssignmentEntry, at now: Instant) {
         guard leadership.isControlling, !leadership.isLoading else { return }
-        let wanted: AssignmentEntry = publisher.entry(of: row.key, revision: store.revision.number)
+        let wanted: AssignmentEntry = publisher.entry(
+            of: row.key, revision: node.store.revision.number)
         guard wanted.value != row.value, wanted.revision > row.revision else { return }
-        stepGossip(.publish(wanted), at: now)
+        node.stepGossip(.publish(wanted), at: now)
     }
 
     /// Gossips the rows that say something new, in the order of their keys.
     mutating func publish(_ rows: [AssignmentEntry], at now: Instant) {
         let notable: [AssignmentEntry] = rows.filter { isNotable($0) }
         for row in notable.sorted(by: { $0.key < $1.key }) {
-            if gossip.table[row.key]?.value != row.value { stepGossip(.publish(row), at: now) }
+            if node.gossip.table[row.key]?.value != row.value {
+                node.stepGossip(.publish(row), at: now)
+            }
             let omitted: Int = publisher.omittedEndpoints(of: row)
             guard omitted > 0 else { continue }
             let advice: String =
@@ -94,5 +98,37 @@ extension DaemonCore {
         let object: ObjectKey = ObjectKey(
             key.kind == .pod ? .pods : .services, namespace: key.namespace, name: key.name)
         stepControl(.warning(object, reason: reason, message: message), at: now)
+    }
+
+    mutating func recoverServices(at now: Instant) {
+        // Where nobody speaks of Services, an old Store is better than none.
+        if node.wakeServices(at: now), node.observed.hasStarted || !node.services.areServicesKnown {
+            node.services.recovery = AssignmentRecovery(
+                node.store.snapshot, rowBytesMax: rowBytesMax)
+        }
+        publishMissingAssignments(at: now)
+    }
+
+    /// Adds the rows that the Store has and the table lacks: those who know them may be away, and
+    /// after a restart of all machines there may be more than rumors carry in time.
+    private mutating func publishMissingAssignments(at now: Instant) {
+        guard var recovery = node.services.recovery.take(), !leadership.isControlling else {
+            return
+        }
+        let limit: Int = configuration.limits.controlLoadMax
+        for row in recovery.nextRows(missingFrom: node.gossip.table, limit: limit) {
+            node.stepGossip(.publish(row), at: now)
+        }
+        if !recovery.isDone { node.services.recovery = recovery }
+    }
+
+    mutating func warn(of review: AddressAnnouncer.Review, at now: Instant) {
+        guard leadership.isControlling else { return }
+        for balanced in review.unreachable {
+            warn(
+                about: balanced.service, "AddressNotAnnounced",
+                "no live node has an interface in the subnet of \(balanced.address); correct "
+                    + "loadBalancer.addresses in the configuration", at: now)
+        }
     }
 }

@@ -7,7 +7,7 @@ import Raft
 import Store
 
 /// The controllers of this machine, which run while it leads the log.
-extension DaemonCore {
+extension ServerCore {
     mutating func perform(
         _ effect: ControlEffect, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
@@ -16,7 +16,7 @@ extension DaemonCore {
         guard leadership.isControlling else { return }
         switch effect {
         case .write(let ticket, let write): accept(.control(ticket, write), at: now, into: &out)
-        case .measure: out.append(.measureUsage(liveContacts))
+        case .measure: out.append(.measureUsage(node.liveContacts))
         case .sign(let ticket, let request): out.append(.sign(ticket, request))
         case .probe(let ticket, let probe): out.append(.probeExtension(ticket, probe))
         case .mark(let text): out.append(.mark(text))
@@ -25,6 +25,7 @@ extension DaemonCore {
 
     mutating func onRoleChanged(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         isAddressStale = true
+        node.viewVersion += 1
         switch leadership.onRoleChanged(isLeader: raft.role == .leader, lastIndex: raft.lastIndex) {
         case .elected: beginControlling(at: now)
         case .deposed: stopControlling(at: now)
@@ -34,11 +35,11 @@ extension DaemonCore {
 
     /// Starts the controllers once this leader's state holds what earlier leaders committed.
     mutating func beginControlling(at now: Instant) {
-        guard leadership.beginControlling(appliedIndex: store.appliedIndex) else { return }
+        guard leadership.beginControlling(appliedIndex: node.store.appliedIndex) else { return }
         // Nobody knows more than a leader that has applied the first entry of its own.
-        api.hasBeenCurrent = true
-        stepControl(.wallTime(wallTime), at: now)
-        if let keyring = identities.keyring {
+        node.api.hasBeenCurrent = true
+        stepControl(.wallTime(node.wallTime), at: now)
+        if let keyring = node.identities.keyring {
             stepControl(.authorities(keyring.trustedPEM), at: now)
         }
         stepControl(.started, at: now)
@@ -54,7 +55,8 @@ extension DaemonCore {
             if leadership.hasCache { dropControlCache(at: now) }
             return
         }
-        guard !leadership.hasCache, store.snapshot.count >= configuration.limits.standbyObjectsMin
+        guard !leadership.hasCache,
+            node.store.snapshot.count >= configuration.limits.standbyObjectsMin
         else { return }
         leadership.beginLoading()
         stepControl(.standby, at: now)
@@ -71,11 +73,11 @@ extension DaemonCore {
     mutating func loadControl(at now: Instant) {
         guard leadership.isLoading,
             let page = leadership.nextPage(
-                of: store.snapshot, limit: configuration.limits.controlLoadMax)
+                of: node.store.snapshot, limit: configuration.limits.controlLoadMax)
         else { return }
         var objects: [(ObjectKey, StoredObject)] = []
         for (key, document) in page.documents {
-            guard let key = objectKey(key),
+            guard let key = cachedKey(key),
                 page.isDefinitions || key.resource != .customResourceDefinitions,
                 let object = Self.stored(document, nil)
             else { continue }
@@ -101,8 +103,8 @@ extension DaemonCore {
     /// What the controllers of a former leader still wanted is not proposed through the new one.
     private mutating func stopControlling(at now: Instant) {
         liveness.stopLeading(at: now)
-        api.lostNodes = []
-        pending.removeControl()
+        node.api.lostNodes = []
+        node.pending.removeControl()
         dropControlCache(at: now)
     }
 }

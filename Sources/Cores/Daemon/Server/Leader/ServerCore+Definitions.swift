@@ -3,6 +3,7 @@ import Control
 import JSON
 import Objects
 import Store
+import StoreViews
 
 extension KeyRange {
     /// Every CustomResourceDefinition.
@@ -20,7 +21,7 @@ extension ResourceName {
 }
 
 /// The types of objects that CustomResourceDefinitions add to those of every cluster.
-extension DaemonCore {
+extension ServerCore {
     /// Takes a definition in that the controllers hear of next, or its end. Returns what they must
     /// hear then of objects that have become known, or unknown: those of a definition that somebody
     /// took away by force stay in the Store.
@@ -35,7 +36,7 @@ extension DaemonCore {
         if let former, newest == nil { return control.state.keys(former).map { ($0, nil) } }
         guard let newest, former == nil else { return [] }
         let range = KeyRange.resource(group: name.group, resource: name.plural)
-        return store.snapshot.list(range).map { key, document in
+        return node.store.snapshot.list(range).map { key, document in
             let key = ObjectKey(newest, namespace: key.namespace, name: key.name)
             return (key, Self.stored(document, nil))
         }
@@ -56,7 +57,7 @@ extension DaemonCore {
 
     /// What a definition says of its objects.
     private static func look(_ definition: Document?) -> [JSON?] {
-        let document = definition.flatMap(object)
+        let document = definition?.object
         return [document?["spec"], document?["status"]?["acceptedNames"]]
     }
 }

@@ -4,10 +4,11 @@ package import JSON
 package import Objects
 import Raft
 package import Store
+import StoreViews
 
 /// Whether a newcomer may join. Its token is a Secret as Kubernetes keeps bootstrap tokens:
 /// `bootstrap-token-ID` in `kube-system`, of type `bootstrap.kubernetes.io/token`.
-extension DaemonCore {
+extension ServerCore {
     /// The type of a token for workers. No version takes it for a server's, or for a credential.
     package static let workerTokenType: String = "podmesh.io/worker-token"
 
@@ -20,9 +21,9 @@ extension DaemonCore {
 
     /// Why the cluster can have no workers yet: an older server would take one for its like.
     package var workerObstacle: StatusError? {
-        let old: MachineRecord? = identities.servers.first { server in
-            let node: JSON? = object(ObjectKey(.nodes, name: server.name.text))
-            return server.hasEntered && node.map(Node.init)?.runs(atLeast: [0, 16]) != true
+        let old: MachineRecord? = node.identities.servers.first { server in
+            let json: JSON? = node.object(ObjectKey(.nodes, name: server.name.text))
+            return server.hasEntered && !Node(json ?? [:]).release.supports(.workers)
         }
         return old.map {
             StatusError(
@@ -40,10 +41,10 @@ extension DaemonCore {
                 .serviceUnavailable, "\"\(name)\" is still leaving the Raft group; try again",
                 retryAfterSeconds: 1)
         }
-        var taken: [(node: String, address: String?, key: String?)] = identities.workers.map {
-            ($0.text, identities.worker($0)?.address, identities.worker($0)?.wireGuardKey)
+        var taken: [(node: String, address: String?, key: String?)] = node.identities.workers.map {
+            ($0.text, node.identities.worker($0)?.address, node.identities.worker($0)?.wireGuardKey)
         }
-        taken += objects(in: KeyRange(.nodes)).map {
+        taken += node.objects(in: KeyRange(.nodes)).map {
             ($0.name, Node($1).internalAddress, Node($1).wireGuard?.publicKey)
         }
         let other: String? = taken.first {
@@ -64,11 +65,14 @@ extension DaemonCore {
     ) -> StatusError? {
         let secret: JSON
         do throws(StatusError) {
-            secret = try Self.joinToken(tokenID, in: store.snapshot, at: wallTime, isTokenSecret)
+            secret = try Self.joinToken(
+                tokenID, in: node.store.snapshot, at: node.wallTime, isTokenSecret)
         } catch {
             return error
         }
-        if let removedAt = identities.records[name]?.removedAt, identities.isRemoved(name) {
+        if let removedAt = node.identities.records[name]?.removedAt,
+            node.identities.isRemoved(name)
+        {
             // The machine may know a token from the time before.
             let created = secret[path: ["metadata", "creationTimestamp"]]?.string
             guard let made = created.flatMap(WallTime.init(rfc3339:)),
@@ -81,7 +85,7 @@ extension DaemonCore {
             }
         }
         return limitRejection(of: name, isUpgraded: isUpgraded)
-            ?? identities.refusal(ofNewcomer: name, identityView)
+            ?? node.identities.refusal(ofNewcomer: name, identityView)
     }
 
     /// The Secret of a token that admits nodes. It needs only a snapshot, so that strangers can be
@@ -91,7 +95,7 @@ extension DaemonCore {
         _ id: String, in snapshot: Snapshot, at wall: WallTime, _ isTokenSecret: (String) -> Bool
     ) throws(StatusError) -> JSON {
         let remedy = "create a new one with \"podmesh token create\""
-        guard let secret = snapshot[key(ofToken: id)].flatMap(object),
+        guard let secret = snapshot[key(ofToken: id)]?.object,
             ["bootstrap.kubernetes.io/token", workerTokenType].contains(secret["type"]?.string),
             secret["metadata"]?["deletionTimestamp"]?.string == nil, text(secret, "token-id") == id,
             let expected = text(secret, "token-secret"), !expected.isEmpty, isTokenSecret(expected)
@@ -111,10 +115,10 @@ extension DaemonCore {
     /// Nil when the cluster has room for the node. Nodes that were admitted a moment ago count,
     /// or all that join at once would get the same last place.
     package func limitRejection(of name: MachineName, isUpgraded: Bool = true) -> StatusError? {
-        let peers: [GossipMember] = gossip.sortedMembers
-        let admitted: [MachineRecord] = identities.records.values.filter {
+        let peers: [GossipMember] = node.gossip.sortedMembers
+        let admitted: [MachineRecord] = node.identities.records.values.filter {
             !$0.hasEntered && !$0.isRemoved
-                && wallTime < $0.certified.issuedAt + configuration.limits.joinReservation
+                && node.wallTime < $0.certified.issuedAt + configuration.limits.joinReservation
         }
         let others: Set<MachineName> = Set(
             raft.membership.members + peers.filter(\.isLive).map(\.name) + admitted.map(\.name)
@@ -127,7 +131,8 @@ extension DaemonCore {
     /// deleted or has another end by now.
     package func unchanged(tokenID: String) -> Precondition {
         let key = Self.key(ofToken: tokenID)
-        return store.snapshot[key].map { .unchanged(key, since: $0.modRevision) } ?? .present(key)
+        return node.store.snapshot[key].map { .unchanged(key, since: $0.modRevision) }
+            ?? .present(key)
     }
 
     package static func key(ofToken id: String) -> Key {

@@ -29,7 +29,8 @@ struct NodeLimit {
         self.members = members
         let mayAddOld: Bool = members.count < besideOld
         let old: GossipMember? = peers.first {
-            !$0.isUpgraded && (members.contains($0.name) || (mayAddOld && $0.isLive))
+            !$0.release.supports(.largeClusters)
+                && (members.contains($0.name) || (mayAddOld && $0.isLive))
         }
         // A member that gossip does not know may be old, unless the cluster has outgrown those.
         let unknown: MachineName? =
@@ -41,7 +42,8 @@ struct NodeLimit {
 
     /// Whether the node's version allows it to be a member.
     func allows(_ peer: GossipMember) -> Bool {
-        members.count < besideOld || members.contains(peer.name) || peer.isUpgraded
+        members.count < besideOld || members.contains(peer.name)
+            || peer.release.supports(.largeClusters)
     }
 
     /// Why a cluster of so many nodes has no room for one more in Raft; nil when it has.
@@ -69,9 +71,4 @@ struct NodeLimit {
             "network.podCIDR \(podNetwork) has Pod addresses for \(rangesMax) nodes; shorten its "
                 + "prefix on every node, or remove a node with \"podmesh members remove\"")
     }
-}
-
-extension GossipMember {
-    /// Whether the node runs a version after 0.13.
-    var isUpgraded: Bool { isWorker || MeshTags(tags)?.fencingTime != nil }
 }

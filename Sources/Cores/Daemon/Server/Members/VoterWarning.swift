@@ -12,13 +12,13 @@ package enum VoterWarning: Sendable, Equatable {
     /// There are nodes for three voters, but too many have the setting.
     case soleVoter(MachineName)
 
-    package static func all(of core: DaemonCore) -> [VoterWarning] {
+    package static func all(of core: ServerCore) -> [VoterWarning] {
         var warnings: [VoterWarning] = []
         let membership: RaftMembership = core.raft.membership
         if core.configuration.neverVotes {
             if let leader = core.raft.leader, leader != core.configuration.name,
-                let node = core.object(ObjectKey(.nodes, name: leader.text)),
-                Node(node).metadata.annotations[Node.versionAnnotation] == nil
+                let node = core.node.object(ObjectKey(.nodes, name: leader.text)),
+                !Node(node).release.supports(.neverVote)
             {
                 warnings.append(.ignored(by: leader))
             } else if membership.isVoter(core.configuration.name) {
@@ -27,7 +27,7 @@ package enum VoterWarning: Sendable, Equatable {
         }
         let members: [MachineName] = membership.members
         let excluded: Set<MachineName> = Set(
-            core.gossip.sortedMembers.filter(\.neverVotes).map(\.name))
+            core.node.gossip.sortedMembers.filter(\.neverVotes).map(\.name))
         if membership.allVoters.count == 1, let voter = membership.voters.first,
             core.configuration.votersWanted > 1, members.count >= 3,
             members.count(where: { !excluded.contains($0) }) < 3

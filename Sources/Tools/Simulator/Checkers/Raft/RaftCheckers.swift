@@ -31,15 +31,15 @@ struct RaftCheckers {
         let before = glances[machine.number]
         // Nearly always nothing has changed, and optionals of another room's types compare slowly.
         if let before, before == glance { return nil }
-        guard let raft = machine.core?.inspect({ $0.raft }) else { return nil }
+        guard let raft = machine.core?.raftCore else { return nil }
         glances[machine.number] = glance
         if let rule = electionSafety.check(raft) ?? leaderAppendOnly.check(raft)
             ?? logMatching.check(raft) ?? leaderCompleteness.check(raft)
         {
             return rule
         }
-        if before?.raft.commitIndex != glance.raft.commitIndex, leaderCompleteness.isOutrun(raft) {
-            let leaders = others().compactMap { $0.core?.inspect { $0.raft } }
+        if before?.raft?.commitIndex != raft.commitIndex, leaderCompleteness.isOutrun(raft) {
+            let leaders = others().compactMap { $0.core?.raftCore }
                 .filter { $0.role == .leader }
             if let rule = leaderCompleteness.check(laterLeaders: leaders) { return rule }
         }

@@ -1,0 +1,97 @@
+import Base
+import Control
+import Gossip
+import JSON
+import Objects
+import Raft
+import Store
+import StoreViews
+
+/// Connects gossip and ``MembershipPolicy`` to Raft.
+extension ServerCore {
+    mutating func onGossip(
+        _ effect: GossipEffect, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        switch effect {
+        case .memberForgotten(let name):
+            liveness.forget(name)
+            stepRaft(.worker(name, isKnown: false), at: now)
+            virtualAddress.otherHolders[name] = nil
+        case .memberChanged(let member, let previous) where member.name != configuration.name:
+            onPeerChanged(member, previous: previous, at: now)
+        case .assignmentChanged(let entry): contradict(entry, at: now)
+        case .unknownRows(let keys, let name): onUnknownRows(keys, ofWorker: name, at: now)
+        case .publishRefused(let key, let verdict): onPublishRejected(key, verdict, at: now)
+        default: break
+        }
+    }
+
+    private mutating func onPeerChanged(
+        _ member: GossipMember, previous: GossipMember.Status?, at now: Instant
+    ) {
+        isAddressStale = true
+        perform(liveness.onGossip(member, at: now), at: now)
+        membership.noteStatus(member.name, member.status, at: now)
+        membership.noteTags(of: member, at: now)
+        reviewRowSize(at: now)
+        virtualAddress.otherHolders[member.name] = MeshTags(member.tags)?.addressTerm
+        stepRaft(.worker(member.name, isKnown: member.isWorker), at: now)
+        // An upgrade may lift the limit for nodes that wait.
+        if raft.membership.learners.count + raft.membership.voters.count
+            >= configuration.limits.membersBesideOldNodesMax
+        {
+            membership.lookAgain(at: now)
+        }
+        guard member.status != previous else { return }
+        node.viewVersion += 1
+        membership.lookAgain(at: now)
+        if previous == .failed, node.gossip.suspicionFactor(of: member.name, at: now) > 1,
+            raft.membership.isVoter(member.name)
+        {
+            stepRaft(.falseVerdict, at: now)
+        }
+    }
+
+    mutating func reloadZones() {
+        for (key, json) in node.objects(in: KeyRange(.nodes)) { noteZone(key, json) }
+    }
+
+    mutating func noteZone(_ key: ObjectKey, _ json: JSON?) {
+        guard node.observed.hasStarted, let name = MachineName(key.name) else { return }
+        membership.noteZone(NodeCore.zone(ofNode: json), of: name)
+    }
+
+    /// The leader brings the log's membership closer to what the policy wants.
+    mutating func wakeMembership(at now: Instant) {
+        guard let deadline = membership.deadline, deadline <= now else { return }
+        membership.didLook()
+        guard raft.role == .leader, !node.isLeaving else { return membership.stopLeading() }
+        let peers: [GossipMember] = node.gossip.sortedMembers.filter { !$0.isWorker }
+        let limit: NodeLimit = NodeLimit(configuration, membership: raft.membership, peers: peers)
+        var view = MembershipPolicy.View(
+            name: configuration.name, membership: raft.membership,
+            members: peers.filter(limit.allows), caughtUp: raft.caughtUpLearners(at: now),
+            barred: node.identities.removed.union(node.identities.workers),
+            votersWanted: configuration.votersWanted, membersMax: limit.membersMax)
+        view.upToDate = Set(raft.upToDateMembers(at: now))
+        guard let change = membership.nextChange(view, at: now) else {
+            return warnOfWaitingNodes(among: peers, limit, at: now)
+        }
+        stepRaft(.changeMembership(node.tickets.next(), change), at: now)
+        membership.lookAgain(at: now + configuration.limits.membershipPause)
+    }
+
+    /// A node that was shut down has left Raft, and may find its place taken when it returns.
+    private mutating func warnOfWaitingNodes(
+        among peers: [GossipMember], _ limit: NodeLimit, at now: Instant
+    ) {
+        let members: Set<MachineName> = Set(raft.membership.members)
+        for peer in peers where peer.isLive && !members.contains(peer.name) {
+            let isUpgraded: Bool = peer.release.supports(.largeClusters)
+            guard let obstacle = limit.obstacle(beside: members.count, isUpgraded: isUpgraded)
+            else { continue }
+            let key: ObjectKey = ObjectKey(.nodes, name: peer.name.text)
+            stepControl(.warning(key, reason: "NodeLimitReached", message: obstacle), at: now)
+        }
+    }
+}

@@ -1,0 +1,30 @@
+import Base
+import ClusterSetup
+import Glibc
+import HostSystem
+import ReplicatedStorage
+
+/// For a thread whose children must not inherit the daemon's priority.
+func dropPriority() { setpriority(.init(PRIO_PROCESS.rawValue), 0, 0) }
+
+/// Runs a program without holding up a task's thread.
+@discardableResult
+func execute(_ words: [String], limit: Span = .seconds(30)) async throws
+    -> String
+{
+    try await onThreadOfItsOwn {
+        dropPriority()
+        return try SystemCommand.run(words[0], Array(words.dropFirst()), limit: limit)
+    }
+}
+
+extension StorageAPI {
+    func cluster() async throws -> StorageCluster? {
+        try await get(StorageCluster.key).flatMap { StorageCluster(secret: $0) }
+    }
+}
+
+extension Span {
+    /// For work that grows with the amount of data.
+    static let unhurried: Span = .minutes(7 * 24 * 60)
+}

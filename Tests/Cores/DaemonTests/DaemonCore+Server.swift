@@ -1,0 +1,12 @@
+import Daemon
+import Raft
+
+extension DaemonCore {
+    var asServer: ServerCore {
+        guard let server else { preconditionFailure("the node is a worker") }
+        return server
+    }
+
+    var raft: RaftCore { asServer.raft }
+    var warningCounts: [String: UInt64] { asServer.warningCounts }
+}
