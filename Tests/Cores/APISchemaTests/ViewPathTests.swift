@@ -5,7 +5,7 @@ import JSON
 import Objects
 import Testing
 
-/// The typed views of `Sources/Cores/Objects` read documents by field name; this test reads the names
+/// The typed views of `Objects` read documents by field name; this test reads the names
 /// from the sources and finds each in the declarations.
 @Suite struct ViewPathTests {
     private static let sources = URL(fileURLWithPath: #filePath)
