@@ -23,7 +23,7 @@ import Testing
         var tasks = [1, 5, 1, 5].enumerated().map {
             SimulationTask(seed: 1_001 + UInt64($0), length: .storm, machines: $1)
         }
-        for seed: UInt64 in [6_000_015, 7_000_126, 9_000_059] {
+        for seed: UInt64 in [87, 6_000_015, 7_000_126, 9_000_059] {
             tasks.append(SimulationTask(seed: seed, length: .storm, machines: 3))
         }
         tasks.append(SimulationTask(seed: 206_473_451, length: .storm, machines: 5))

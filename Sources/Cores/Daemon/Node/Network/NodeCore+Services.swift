@@ -65,6 +65,8 @@ extension NodeCore {
         }
         self.routes.load(routes, into: &out)
         connections.noteDeletions(except: Set(routes.keys), at: now)
+        // Gossip may have told of a worker's offer before the Store had its Node's labels.
+        for member in gossip.sortedMembers where member.isWorker { noteAnnouncer(member, at: now) }
         reloadPinning()
         reloadSettings()
     }
