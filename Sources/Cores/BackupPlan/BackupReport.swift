@@ -120,9 +120,12 @@ package struct BackupReport: Sendable {
         let delay: Span = age(record?.lastSuccess ?? record?.createdAt) - interval
         var problem: Problem? = record.flatMap { Self.doubt(about: $0, of: target) }
         if case .local(_, let node) = target?.place, objects.node(named: node) == nil {
+            let rest: String =
+                record?.lastSuccess == nil
+                ? ", which has no backup" : " and run \"\(target?.command("restore") ?? "")\""
             problem = Problem(
                 message: "cannot be renewed, because node \(node) is gone",
-                fix: "join it, or delete the PVC and run \"\(target?.command("restore") ?? "")\"")
+                fix: "join it, or delete the PVC\(rest)")
         } else if let error = record?.error, !error.isEmpty {
             problem = Problem(message: "failed: \(error)", fix: Self.again)
         } else if record?.lastSuccess == nil {

@@ -122,6 +122,12 @@ import Testing
         #expect(status == "ok" && !world.repository.contents.contains("files 1"))
     }
 
+    @Test mutating func `a lost node's PVC is advised a restore only if it has a backup`() {
+        world.addClaim("new", on: "b")
+        world.apply(.delete(ObjectKey(.nodes, name: "b")))
+        #expect(world.report.problems.map { $0.fix.contains("restore") } == [true, false])
+    }
+
     @Test mutating func `a PVC that was recreated empty counts as shrunk`() {
         world.apply(.delete(BackupWorld.key("files")))
         world.addClaim("files", on: "b")

@@ -164,7 +164,8 @@ package struct BackupAdministration: Sendable {
     {
         let objects: BackupObjects = try await objects()
         try requireWritable(objects)
-        let chosen: [StoredBackup] = try await backups(objects)
+        // With those that an earlier attempt has failed to remove.
+        let chosen: [StoredBackup] = try await restic(objects).listPatiently(say: say)
             .forgettable(of: claim, series: series, objects)
         let titles: [String] = Set(chosen.map(\.label.title)).sorted()
         say("This deletes \(chosen.count) backups for good, of \(titles.joined(separator: ", ")).")

@@ -270,6 +270,25 @@ def lost_metadata():
 
 
 @check
+def failed_removal():
+    with Scene() as scene:
+        deploy(*IDLE)
+        shell("podmesh backup now")
+        scale(0)
+        kubectl("delete", "pvc", "data")
+        forget = "podmesh backup forget --pvc data --yes"
+        snapshots = scene.repository / "snapshots"
+        subprocess.run(["chattr", "+i", *snapshots.iterdir()], check=True)
+        try:
+            shell(forget, fails=True, says="remove")
+        finally:
+            subprocess.run(["chattr", "-i", *snapshots.iterdir()], check=True)
+        expect("default/data" in scene.restic("snapshots", "--no-lock"))
+        shell(forget)
+        expect("default/data" not in scene.restic("snapshots", "--no-lock"))
+
+
+@check
 def full_disk():
     with Scene() as scene:
         volumes = "/var/lib/podmesh/volumes"
