@@ -126,6 +126,7 @@ import Testing
             (.recreate, 0, .replace, .replace), (.recreate, 0, .wait, .wait),
             (.statefulSet, 1, .fence, .fence), (.statefulSet, 0, .replace, .fence),
             (.statefulSet, 2, .wait, .wait), (.job, 0, .fence, .fence), (.bare, 0, .fence, .wait),
+            (.job, 0, .replace, .fence),
         ] as [(Owner, Int, FailoverPolicy, FailoverPolicy)])
     func `the annotation overrides the class, or an Event says why not`(
         owner: Owner, volume: Int, wanted: FailoverPolicy, expected: FailoverPolicy
