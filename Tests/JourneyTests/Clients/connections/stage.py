@@ -235,17 +235,6 @@ class Stage:
         return eventually("no client hangs", times, within=25)
 
     def established(self, pod):
-        """The addresses and ports of the Pod's lasting connections.
-
-        A readiness probe's connection is open for a moment, and so in only one of two readings."""
-        command = "cat /proc/net/tcp; sleep 1.5; cat /proc/net/tcp"
-        text = self.kubectl("exec", pod, "--", "sh", "-c", command)
-        first, second = (
-            {
-                tuple(words[1:3])
-                for words in map(str.split, table.splitlines())
-                if "01" in words[3:4]
-            }
-            for table in text.split("local_address")[1:]
-        )
-        return first & second
+        """The addresses and ports of the Pod's open connections."""
+        lines = self.kubectl("exec", pod, "--", "cat", "/proc/net/tcp").splitlines()
+        return {tuple(words[1:3]) for words in map(str.split, lines) if words[3] == "01"}

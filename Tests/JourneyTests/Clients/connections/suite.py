@@ -49,6 +49,9 @@ def partition():
 
         pods = [stage.pod(app, stage.victim) for app in ["web", "broker", "bare"]]
         before = [stage.established(pod) for pod in pods]
+        # A connection that its client does not hold, such as a probe's, may end.
+        held = {local for local, _ in stage.established("waiting")}
+        before[2] = {(local, remote) for local, remote in before[2] if remote in held}
         expect(all(before), before)
         stage.fail("partition")
         stage.recovery_times()
