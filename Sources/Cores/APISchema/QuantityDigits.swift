@@ -63,8 +63,8 @@ struct QuantityDigits {
         guard digits != 0 else { return "0" }
         let sign = isNegative ? "-" : ""
         if isTooMuch { return sign + Int64.max.description }
-        // Less than 1,024 has no binary suffix.
-        if suffix == .binary, whole >= 1_024 {
+        // Less than 1,024 has no binary suffix, nor has a fraction.
+        if suffix == .binary, let whole, whole >= 1_024 {
             var (number, power) = (whole, 0)
             while number % 1_024 == 0, power < Self.binaries.count {
                 number /= 1_024
@@ -90,11 +90,23 @@ struct QuantityDigits {
         return number > Int64.max
     }
 
-    /// An amount with a binary suffix, rounded up.
-    private var whole: Int128 {
+    /// An amount with a binary suffix, or nil if it has a fraction.
+    private var whole: Int128? {
         var number = digits
-        for _ in 0..<max(0, -exponent) { number = (number + 9) / 10 }
+        for _ in 0..<max(0, -exponent) {
+            guard number % 10 == 0 else { return nil }
+            number /= 10
+        }
         return number
+    }
+
+    /// Rounded away from zero to thousandths, or nil if it has no smaller digits.
+    var roundedToMilli: QuantityDigits? {
+        guard exponent < -3 else { return nil }
+        var result: QuantityDigits = self
+        for _ in exponent..<(-3) { result.digits = (result.digits + 9) / 10 }
+        result.exponent = -3
+        return result
     }
 
     private var decimalText: String {

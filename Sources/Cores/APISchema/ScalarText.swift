@@ -7,7 +7,22 @@ enum QuantityText {
         "quantities must match the regular expression "
         + "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
 
-    static func isValid(_ text: String) -> Bool { Quantity(text) != nil }
+    static func isValid(_ text: String) -> Bool { Quantity(tidied(text)) != nil }
+
+    /// Go's decoder ignores spaces at the ends, and reads a suffix without a number as zero. A
+    /// template such as `{{ .size }}Gi` renders one.
+    private static func tidied(_ text: String) -> String {
+        var rest: Substring.UnicodeScalarView = text[...].unicodeScalars
+        while rest.first?.properties.generalCategory == .spaceSeparator { rest = rest.dropFirst() }
+        while rest.last?.properties.generalCategory == .spaceSeparator { rest = rest.dropLast() }
+        let trimmed: String = String(rest)
+        return bareSuffixes.contains(where: trimmed.isExactly) ? "0" : trimmed
+    }
+
+    /// `Pi` and `Ei` take another path in Go, which needs a number.
+    private static let bareSuffixes: [String] = [
+        "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti",
+    ]
 
     /// Whether the text is that which Kubernetes would show for the amount.
     static func isCanonical(_ text: String) -> Bool {
@@ -25,7 +40,13 @@ enum QuantityText {
 
     /// The shortest text for the same amount and kind of suffix (`Quantity.CanonicalizeBytes`).
     static func canonical(_ text: String) -> String {
-        QuantityDigits(text)?.text ?? text
+        let text: String = tidied(text)
+        return QuantityDigits(text)?.text ?? text
+    }
+
+    /// Nil if a canonical text has nothing below a thousandth.
+    static func roundedToMilli(_ text: String) -> String? {
+        isPlain(text.utf8) ? nil : QuantityDigits(text)?.roundedToMilli?.text
     }
 }
 

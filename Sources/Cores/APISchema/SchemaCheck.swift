@@ -54,6 +54,8 @@ extension ObjectSchema {
             guard let field = field(name) else { continue }
             var value = value
             if !value.isNull { field.schema.normalize(&value, keepsZeros) }
+            // It means the default, which matters where it is a list's key, as `protocol` is.
+            if keepsZeros, field.omitsZero, field.default != nil, value == "" { value = .null }
             if keepsZeros || !field.omitsZero || !value.isZero { _ = kept.append(name, value) }
         }
         document = .object(kept.object)

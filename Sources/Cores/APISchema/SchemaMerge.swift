@@ -44,7 +44,17 @@ extension Schema: MergeSchema {
 
     package func keyDefault(_ name: String) -> JSON? {
         guard case .list(.object(let type), _) = self else { return nil }
+        // A blank name is not stored. Without a key, each apply would add the element again.
+        if type.name == "LocalObjectReference" { return "" }
         return type.field(name)?.default
+    }
+
+    /// A blank in a map of these does not remove the entry; it becomes zero after the merge.
+    package var isNullable: Bool {
+        switch self {
+        case .bytes, .quantity: true
+        default: false
+        }
     }
 }
 

@@ -16,12 +16,19 @@ public enum Feature: Sendable {
     case backups
     /// Responds to probes of the Pod network, and falls back to the tunnel.
     case pathProbes
+    /// Sends or receives the data of a worker's local volumes.
+    case workerVolumes
+    /// Authorizes the requests that reach a worker's kubelet port.
+    case workerKubeletAPI
+    /// Knows replicated ReadWriteMany volumes, and their pools in Ceph.
+    case sharedVolumes
 
     fileprivate var since: Int {
         switch self {
         case .leases, .largeClusters, .largeTables: 14
         case .compressedLog, .neverVote, .versionAnnotation, .serviceFinalizer: 15
         case .workers, .backups, .pathProbes: 16
+        case .workerVolumes, .workerKubeletAPI, .sharedVolumes: 17
         }
     }
 }

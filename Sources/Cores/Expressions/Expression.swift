@@ -1,3 +1,5 @@
+package import Base
+
 /// An expression of the Common Expression Language, as rules of custom resources and admission
 /// policies have them. It is read once and evaluated for every write.
 package struct Expression: Sendable {
@@ -34,7 +36,7 @@ package struct Expression: Sendable {
             Array(source.utf8), variables: names, types: types, messages: messages)
         let whole = try parser.parse()
         syntax = whole.syntax
-        typeName = parser.type(of: whole).name
+        typeName = whole.type.isOpen ? nil : whole.type.description
         usedSlots = names.indices.filter(parser.usedSlots.contains)
         slotCount = parser.slotCount
         self.variables = Set(usedSlots.map { [names] in names[$0] })
@@ -63,12 +65,12 @@ package struct Expression: Sendable {
     /// - Parameter budget: the steps that this expression and those after it may take; what is left
     ///   of them when this returns. Something is when the expression alone would take too many.
     package func evaluate(
-        _ variables: [String: ExpressionValue], spending budget: inout Int
+        _ variables: [String: ExpressionValue], spending budget: inout Int, zones: TimeZones = .utc
     ) throws(ExpressionFault) -> ExpressionValue {
         var slots = [ExpressionValue?](repeating: nil, count: slotCount)
         for slot in usedSlots { slots[slot] = variables[names[slot]] }
         let granted = min(budget, ExpressionLimits.budgetOfOne)
-        var evaluation = Evaluation(slots: slots, names: names, budget: granted)
+        var evaluation = Evaluation(slots: slots, names: names, budget: granted, zones: zones)
         defer { budget -= granted - evaluation.meter.remaining }
         let value = try evaluation.value(of: syntax)
         try value.expectDepth(atMost: ExpressionLimits.depthMax, &evaluation.meter)

@@ -10,7 +10,7 @@ package enum ExpressionLimits {
     static let patternSizeMax = 500_000
     /// The longest list that `lists.range` makes.
     static let rangeMax = 10_000_000
-    /// The steps that all rules of a resource, or all policies, may take for one write: about a
+    /// The steps that all rules of a resource, or one part of a policy, may take at once: about a
     /// fifth of a second. Kubernetes allows a whole one, but here the leader would be deposed.
     package static let budget = 2_000_000
     /// The steps among them that one evaluation may take, as in Kubernetes.

@@ -32,7 +32,7 @@ func pathElement(
     case .map(let keys):
         var pairs: [(name: String, value: JSON)] = []
         for key in keys {
-            let given = element[key].flatMap { $0.isNull ? nil : $0 }
+            let given = element[key].flatMap { $0.isNull ? JSON?.none : $0 }
             if let value = given ?? schema?.keyDefault(key) { pairs.append((key, value)) }
         }
         return pairs.isEmpty ? nil : .key(pairs)
@@ -195,6 +195,35 @@ extension JSON {
                     let kept = keep[element] ?? FieldSet()
                     if child.isMember, !kept.isMember { return nil }
                     return value.pruned(child, keeping: kept, schema: schema?.element)
+                })
+        default:
+            return self
+        }
+    }
+
+    /// Removes the objects for which `applied` has null and of which pruning has left nothing.
+    public func removingEmptied(by applied: JSON, schema: (any MergeSchema)?) -> JSON {
+        switch (self, applied) {
+        case (.object(var members), .object(let changes)):
+            for (name, change) in changes {
+                guard let value = members[name] else { continue }
+                if change.isNull, value == .object([:]) {
+                    members.remove([name])
+                } else if change.object != nil || change.array != nil {
+                    members[name] = value.removingEmptied(by: change, schema: schema?.member(name))
+                }
+            }
+            return .object(members)
+        case (.array(let elements), .array(let changes)):
+            var known: [FieldSet.PathElement: JSON] = [:]
+            for change in changes {
+                if let key = pathElement(of: change, in: schema) { known[key] = change }
+            }
+            return .array(
+                elements.map { value in
+                    guard let key = pathElement(of: value, in: schema), let change = known[key]
+                    else { return value }
+                    return value.removingEmptied(by: change, schema: schema?.element)
                 })
         default:
             return self

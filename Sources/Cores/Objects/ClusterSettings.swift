@@ -25,9 +25,13 @@ package struct ClusterSettings: KubernetesObject {
         /// Entries such as `dns=53/UDP`, separated by commas.
         case traefikPorts = "traefik.ports"
         case traefikClientIP = "traefik.preserveClientIP"
+        case traefikCRDs = "traefik.installCRDs"
+        /// The text of ``FixedNames``.
+        case dnsHosts = "dns.hosts"
         case respread = "control.respread"
         case resetConnections = "control.resetConnections"
         case releaseLeases = "control.releaseLeases"
+        case fenceWithOneVoter = "control.fenceWithOneVoter"
         case denyExternalIPs = "control.denyServiceExternalIPs"
         case resticRepository = "restic.repository"
         case resticSecret = "restic.secret"

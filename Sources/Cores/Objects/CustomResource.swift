@@ -7,6 +7,8 @@ package import JSON
 package struct CustomResource: Sendable, Equatable {
     /// Keeps a definition that is being deleted until no object of its resource is left.
     package static let cleanupFinalizer = "customresourcecleanup.apiextensions.k8s.io"
+    /// The field manager of the CRDs that podmesh installs, which give way to a user's.
+    package static let defaultManager: String = "podmesh-default-crds"
 
     /// The version of ``stored``. No version of an API can be called so.
     fileprivate static let storedVersion = "*"

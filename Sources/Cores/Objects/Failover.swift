@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// What happens to a Pod when its node is lost: the values of the annotation `podmesh.io/failover`.
@@ -68,6 +69,11 @@ extension Pod {
 
     package var mobility: Mobility? {
         condition(Mobility.conditionType).flatMap { Mobility(rawValue: $0.status) }
+    }
+
+    package func isPinned(because obstacle: String) -> Bool {
+        let message: String? = condition(Mobility.conditionType)?.message
+        return message?.hasByteSuffix(": \(obstacle).") ?? false
     }
 
     package var isOfStatefulSet: Bool { metadata.controller?.kind == Resource.statefulSets.kind }

@@ -32,12 +32,24 @@ extension Pod {
         (spec["imagePullSecrets"]?.array ?? []).compactMap { $0["name"]?.string }
     }
 
-    package var images: [PodImage] {
-        let inherited: [String: String] = origin?.digests ?? [:]
+    /// By the name of the container.
+    private var imageIDs: [String: String] {
         var ids: [String: String] = [:]
         for report in containerStatuses {
             ids[report["name"]?.string ?? ""] = report["imageID"]?.string
         }
+        // No reference is longer, and it could make a successor's annotations too large to create.
+        return ids.filter { (1...512).contains($0.value.utf8.count) }
+    }
+
+    var hasRunAllImages: Bool {
+        let ids: [String: String] = imageIDs
+        return (initContainers + containers).allSatisfy { ids[$0.name] != nil }
+    }
+
+    package var images: [PodImage] {
+        let inherited: [String: String] = origin?.digests ?? [:]
+        let ids: [String: String] = imageIDs
         let ofContainers: [PodImage] = (initContainers + containers).map { container in
             let id: String = ids[container.name] ?? ""
             let digest: String? =

@@ -10,11 +10,17 @@ package struct PodOrigin: Sendable, Equatable {
     package var node: String
     /// What that one ran, by the image in its spec.
     package var digests: [String: String] = [:]
+    /// False if the digests are a worker's word. A node then runs one only if its own pull of the
+    /// tag has given the same.
+    package var isTrusted: Bool
     /// The node that the Pod was created for, if any.
     package var target: String?
 
     /// The origin of a successor of this Pod.
-    package init(after predecessor: Pod) {
+    package init(after predecessor: Pod, isOnWorker: Bool = true) {
+        // A container that has not run passes on the digest that it has inherited.
+        isTrusted =
+            !isOnWorker && (predecessor.origin?.isTrusted != false || predecessor.hasRunAllImages)
         pod = predecessor.name
         let earlier: PodOrigin? = predecessor.phase == "Pending" ? predecessor.origin : nil
         node = earlier?.node ?? predecessor.nodeName ?? ""
@@ -26,13 +32,18 @@ package struct PodOrigin: Sendable, Equatable {
             let node = json["node"]?.string
         else { return nil }
         (self.pod, self.node) = (pod, node)
-        (digests, target) = (json["digests"].stringMap, json["target"]?.string)
+        let reported: [String: String] = json["reportedDigests"].stringMap
+        isTrusted = reported.isEmpty
+        digests = isTrusted ? json["digests"].stringMap : reported
+        target = json["target"]?.string
     }
 
     fileprivate var text: String {
         var json: JSON = ["pod": .string(pod), "node": .string(node)]
+        // Kubelets before 0.17 run whatever `digests` names.
+        let field: String = isTrusted ? "digests" : "reportedDigests"
         for (image, digest) in digests.sorted(by: <) {
-            json[path: ["digests", image]] = .string(digest)
+            json[path: [field, image]] = .string(digest)
         }
         json["target"] = target.map(JSON.string)
         return json.text

@@ -9,6 +9,9 @@ package struct WarmImage: Sendable, Equatable {
     package let sizeBytes: Int64
     package let namespace: String
     package let pullSecrets: [String]
+    /// The reference by digest that a worker reports for this tag. It is never pulled; the tag is
+    /// pulled again while it names another image.
+    package var reportedID: String?
 
     package init(reference: String, sizeBytes: Int64, namespace: String, pullSecrets: [String]) {
         self.reference = reference
@@ -16,6 +19,9 @@ package struct WarmImage: Sendable, Equatable {
         self.namespace = namespace
         self.pullSecrets = pullSecrets
     }
+
+    /// The names by which a node lists it once it is warm.
+    package var names: [String] { [reference, reportedID].compactMap { $0 } }
 
     package var diskBytes: Int64 { Self.diskBytes(ofSize: sizeBytes) }
 
@@ -26,13 +32,16 @@ package struct WarmImage: Sendable, Equatable {
         self.init(
             reference: json["image"]?.string ?? "", sizeBytes: json["sizeBytes"]?.integer ?? 0,
             namespace: json["namespace"]?.string ?? "", pullSecrets: json["secrets"].strings)
+        reportedID = json["imageID"]?.string
     }
 
     fileprivate var json: JSON {
-        [
+        var json: JSON = [
             "image": .string(reference), "sizeBytes": .integer(sizeBytes),
             "namespace": .string(namespace), "secrets": .array(pullSecrets.map(JSON.string)),
         ]
+        json["imageID"] = reportedID.map(JSON.string)
+        return json
     }
 }
 

@@ -10,11 +10,13 @@ extension StoreCore {
     /// that wrote them, so what a client holds of an object that the backup has not changed since
     /// is still good for a write.
     ///
-    /// - Parameter index: The log index that the documents now stand for.
-    package func restored(at index: UInt64) -> StoreCore {
+    /// - Parameters:
+    ///   - index: The log index that the documents now stand for.
+    ///   - extra: How many more revisions to skip.
+    package func restored(at index: UInt64, skipping extra: UInt64 = 0) -> StoreCore {
         var snapshot = snapshot
         let (number, isOver) = snapshot.revision.number.addingReportingOverflow(
-            Self.revisionsSkippedByRestore)
+            Self.revisionsSkippedByRestore &+ extra)
         if !isOver { snapshot.revision = Revision(number) }
         return StoreCore(
             limits: limits,

@@ -1,4 +1,4 @@
-import Base
+package import Base
 import Objects
 package import Store
 
@@ -11,6 +11,8 @@ package struct DaemonView: Sendable {
     package var alive: Set<String> = []
     /// The nodes that failed or were shut down. One whose daemon restarts is in neither set.
     package var lost: Set<String> = []
+    /// How long a node's fencing lease lasts.
+    package var lease: Span = Fencing().lease
 
     private static let watched: [KeyRange] = [
         Resource.nodes, .persistentVolumeClaims, .persistentVolumes, .storageClasses,

@@ -45,10 +45,12 @@ struct VerbsHarness {
     }
 
     /// Runs a request to its end, with retries on conflicts.
-    mutating func run(_ request: APIRequest) throws -> APIResponse {
-        var answers: WebhookAnswers?
+    mutating func run(
+        _ request: APIRequest, after answers: WebhookAnswers? = nil
+    ) throws -> APIResponse {
+        var answers = answers
         var first: PendingResponse?
-        for _ in 0..<9 {
+        for _ in 0..<40 {
             switch api.handle(
                 request, snapshot: try snapshot(for: request), at: wall, after: answers)
             {

@@ -11,7 +11,7 @@ import Testing
 /// Reading an object and writing it back changes nothing, however the client spells it.
 @Suite struct WriteBackTests {
     /// Objects as people write them. A sample's `status` is written after the object is created.
-    private static let samples: [JSON] = {
+    static let samples: [JSON] = {
         let file = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "Fixtures/write-back.json")
         return (try? JSON(parsing: [UInt8](Data(contentsOf: file))))?.array ?? []

@@ -62,7 +62,10 @@ import Testing
             {"a-b":1,"namespace":"x","a.b/c":true,"__x":2,"in__x":3,"nothing":null,
             "list":[1,2.5,"a"]}
             """
-        #expect(try evaluated(source, ["self": document, "oldSelf": document]) == true)
+        let schema = ExpressionSchema(["type": "object", "properties": ["nothing": [:]]])
+        let value = ExpressionValue(try JSON(parsing: document), schema: schema)
+        let expression = try Expression(source, variables: ["self", "oldSelf"])
+        #expect(try expression.evaluate(["self": value, "oldSelf": value]) == true)
     }
 
     @Test(arguments: [

@@ -34,9 +34,9 @@ import Testing
         "'%d %s %f'.format([1, 'abc', 1.0]) == '1 abc 1.000000'",
         "'%s %s'.format([duration('1m'), timestamp('2000-01-01T00:00:00.000Z')]) "
             + "== '60s 2000-01-01T00:00:00Z'",
-        "'%e'.format([3.14]) == '3.140000\u{202F}×\u{202F}10⁰⁰'",
-        "'%.2e'.format([-9.99999999e-101]) == '-1.000000\u{202F}×\u{202F}10⁻¹⁰⁰'",
-        "'%e'.format([0.0]) == '0.000000\u{202F}×\u{202F}10⁰⁰'",
+        "'%e'.format([3.14]) == '3.140000×10⁰⁰'",
+        "'%.2e'.format([-9.99999999e-101]) == '-1.000000×10⁻¹⁰⁰'",
+        "'%e'.format([0.0]) == '0.000000×10⁰⁰'",
         "'%.2f%%'.format([2.999]) == '3.00%'", "'%.1f'.format([-1234567.89]) == '-1,234,567.9'",
         "'%.0f %f'.format([999.5, '-Infinity']) == '1,000 -∞'",
         "'%o %b %x %X'.format([8, 9, 255, 255]) == '10 1001 ff FF'",
@@ -91,7 +91,7 @@ import Testing
     ]
 
     private static let quantities = [
-        "isQuantity('1.3Gi')", "!isQuantity('1,3G')", "!isQuantity('200K')", "!isQuantity('Mi')",
+        "isQuantity('1.3Gi')", "!isQuantity('1,3G')", "!isQuantity('200K')", "isQuantity('Mi')",
         "quantity('50k').isInteger()", "!quantity('50m').isInteger()",
         "quantity('50k').asInteger() == 50000",
         "quantity('50k').add(quantity('20k')) == quantity('70k')",

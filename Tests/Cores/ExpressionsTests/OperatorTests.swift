@@ -1,3 +1,4 @@
+import Base
 import Expressions
 import Testing
 
@@ -57,9 +58,9 @@ import Testing
         ("{'a': 1}.b", "no such key: b"), ("{'a': 1}['c']", "no such key: c"),
         ("[1][1]", "index out of bounds: 1"), ("[1][-1]", "index out of bounds: -1"),
         ("1 + 'a'", "no such overload"), ("'a' < 1", "no such overload"),
-        ("!1", "no such overload"), ("1.a", "no such overload"), ("1 ? 2 : 3", "no such overload"),
+        ("!1", "no such overload"), ("1.a", "no such key: a"), ("1 ? 2 : 3", "no such overload"),
         ("1 in 2", "no such overload"), ("true && 1", "no such overload"),
-        ("{'a': 1, 'a': 2}", "Failed with repeated key: a"),
+        ("[1, 2].transformMapEntry(i, v, {'a': v})", "Failed with repeated key: a"),
         ("{[]: 1}", "unsupported key type: list"),
         ("optional.none().value()", "optional.none() dereference"),
         ("[1, 0].all(x, 1 / x > 0)", "division by zero"),
@@ -77,6 +78,13 @@ import Testing
         #expect(throws: ExpressionFault(.failed, "no such attribute(s): oldSelf")) {
             try expression.evaluate(["self": 1])
         }
+    }
+
+    @Test func `a timestamp is read in a named zone`() throws {
+        let zones = TimeZones { $0 == "Asia/Tokyo" ? ZoneRules(offset: 32_400) : nil }
+        let expression = try Expression("timestamp(0).getHours('Asia/Tokyo')", variables: [])
+        var budget = 10_000
+        #expect(try expression.evaluate([:], spending: &budget, zones: zones) == 9)
     }
 
     @Test func `several expressions share a budget`() throws {

@@ -29,7 +29,7 @@ import Testing
     @Test(arguments: [
         "x.count > 1", "x.count < 1.5", "x.count * 2 > x.count", "x.name + 'a' == x.labels.a",
         "x.rest > 1", "x.rest.what + 'a' == ''", "y.what > 1", "x.parts[0].count == 1",
-        "x.parts.all(p, p.what > '1')", "has(x.name) && x.?name.orValue('') != ''",
+        "x.parts.all(p, p.rest > '1')", "has(x.name) && x.?name.orValue('') != ''",
         "x.count in [1, 2]", "x.labels['a'] == 'b'", "duration('1h') > duration('1m')",
     ])
     func `an expression that may fit is good`(_ source: String) {
@@ -41,6 +41,7 @@ import Testing
         ("'a' + x.count", "1:5: found no matching overload for '_+_' applied to '(string, int)'"),
         ("x.count + 1.5", "1:9: found no matching overload for '_+_' applied to '(int, double)'"),
         ("x.labels.a == 1", "1:12: found no matching overload for '_==_'"),
+        ("x.parts.all(p, p.what > '1')", "1:17: undefined field 'what'"),
         ("x.what == 1", "1:2: undefined field 'what'"),
         ("x.parts[0].what == 1", "1:11: undefined field 'what'"),
     ])

@@ -32,7 +32,7 @@ import Testing
             """
         ),
         ("PullCredentials", "Docker config JSON", "auths auth password"),
-        ("PodOrigin", "an annotation's JSON", "pod node digests"),
+        ("PodOrigin", "an annotation's JSON", "pod node digests reportedDigests"),
         ("FailoverForecast", "its own JSON", "workload workloads class outcome keepsQuorum"),
         ("PodResources", "cgroup files", "memory.oom.group memory.swap.max"),
         (

@@ -25,7 +25,8 @@ extension ResourceDefinition {
             validateNewMetadata: DefinitionRules.validateNewMetadata,
             validateNew: DefinitionRules.validateNew,
             validateUpdate: DefinitionRules.validateUpdate,
-            validateStatus: DefinitionRules.validateStatus, cells: RoleTable.roleCells))
+            validateStatus: DefinitionRules.validateStatus, warnings: DefinitionRules.warnings,
+            cells: RoleTable.roleCells))
 }
 
 extension DefinitionRules {

@@ -142,7 +142,10 @@ private struct CustomVersion: Sendable {
                 }
                 schema.rules?.validate(document, replacing: old, &v)
             },
-            warnings: Self.finalizerWarnings, cells: CustomResourceView.cells(version: json))
+            warnings: { document, old in
+                Self.finalizerWarnings(document, old)
+                    + (old == nil ? [] : SchemaValidator.warnings(of: document, by: schema.root))
+            }, cells: CustomResourceView.cells(version: json))
     }
 
     /// Many who write operators call their finalizers as they like.

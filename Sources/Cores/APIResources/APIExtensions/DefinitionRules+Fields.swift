@@ -11,6 +11,7 @@ extension DefinitionRules {
 
     static func validateSpec(of document: JSON, replacing old: JSON, _ v: inout Validation) {
         guard v.errors.isEmpty else { return }
+        v.append(RuleCompilation.errors(in: document, replacing: old))
         var oldSchemas: [String: JSON] = [:]
         for version in old["spec"]?.list("versions") ?? [] {
             oldSchemas[version.text("name")] = version["schema"]?["openAPIV3Schema"]
@@ -20,9 +21,10 @@ extension DefinitionRules {
                 let schema = version["schema"]?["openAPIV3Schema"] ?? [:]
                 v.at(["schema", "openAPIV3Schema"]) { v in
                     validateMetadata(of: schema, &v)
-                    validateDefaults(in: schema, isDocument: true, &v)
+                    let stored: JSON? = oldSchemas[version.text("name")]
+                    validateDefaults(in: schema, replacing: stored, isDocument: true, &v)
                     // A stored schema may be older than the cost limits.
-                    if schema != oldSchemas[version.text("name")] { RuleCosts.validate(schema, &v) }
+                    if schema != stored { RuleCosts.validate(schema, &v) }
                 }
                 validateSelectable(of: version, by: schema, &v)
             }
@@ -49,8 +51,10 @@ extension DefinitionRules {
     }
 
     private static func validateDefaults(
-        in schema: JSON, isDocument: Bool = false, _ v: inout Validation
+        in schema: JSON, replacing old: JSON?, isDocument: Bool = false, _ v: inout Validation
     ) {
+        // A stored default may be older than the check of its format.
+        guard schema != old else { return }
         if let value = schema["default"], !value.isNull {
             v.at("default") { validateDefault(value, by: CustomSchema(schema), &$0) }
         }
@@ -58,12 +62,13 @@ extension DefinitionRules {
         v.at("properties") { v in
             for (name, property) in (schema["properties"] ?? [:]).members
             where !isResource || name != CustomSchema.metadata {
-                v.at(key: name) { validateDefaults(in: property, &$0) }
+                let stored: JSON? = old?["properties"]?[name]
+                v.at(key: name) { validateDefaults(in: property, replacing: stored, &$0) }
             }
         }
         for name in ["items", "additionalProperties"] {
             guard let inner = schema[name], inner.object != nil else { continue }
-            v.at(name) { validateDefaults(in: inner, &$0) }
+            v.at(name) { validateDefaults(in: inner, replacing: old?[name], &$0) }
         }
     }
 
@@ -75,8 +80,9 @@ extension DefinitionRules {
             return v.invalid(value, "must not have unknown fields")
         }
         let place = v.field
+        let completed: JSON = schema.completed(value) ?? value
         v.append(
-            SchemaValidator.faults(of: schema.completed(value) ?? value, by: schema).map { fault in
+            SchemaValidator.faults(ofDefault: completed, by: schema).map { fault in
                 var fault = fault
                 fault.field = fault.field == "<nil>" ? place : "\(place).\(fault.field)"
                 return fault

@@ -26,7 +26,7 @@ struct DocumentRules: Sendable {
                         + "correct the existing errors to complete validation")
             ])
         }
-        v.append(RuleValidator.faults(of: document, by: tree, type, replacing: old))
+        v.append(RuleValidator.faults(of: document, by: tree, type, replacing: old, v.zones))
     }
 }
 
@@ -69,11 +69,14 @@ private struct RuleValidator {
     /// The steps that all rules together may still take.
     private var budget = ExpressionLimits.budget
     private var isExhausted = false
+    private var zones: TimeZones = .utc
 
     static func faults(
-        of document: JSON, by tree: RuleTree, _ type: ExpressionSchema?, replacing old: JSON?
+        of document: JSON, by tree: RuleTree, _ type: ExpressionSchema?, replacing old: JSON?,
+        _ zones: TimeZones
     ) -> [FieldError] {
         var validator = RuleValidator()
+        validator.zones = zones
         validator.validate(Subject(document, replacing: old, type), tree)
         return validator.errors
     }
@@ -122,7 +125,7 @@ private struct RuleValidator {
             guard !isExhausted, errors.count < Validation.errorsMax else { return }
             guard let variables = rule.variables(value, replacing: old) else { continue }
             do throws(ExpressionFault) {
-                let result = try rule.condition.evaluate(variables, spending: &budget)
+                let result = try rule.condition.evaluate(variables, spending: &budget, zones: zones)
                 guard result.bool == false else { continue }
                 let message = message(of: rule, value, replacing: old)
                 refuse(subject.value, rule, message)
@@ -138,7 +141,7 @@ private struct RuleValidator {
         guard let expression = rule.messageExpression else { return rule.message }
         var variables = ["self": value]
         variables["oldSelf"] = old
-        let result = try? expression.evaluate(variables, spending: &budget)
+        let result = try? expression.evaluate(variables, spending: &budget, zones: zones)
         guard let text = result?.string?.trimmed, !text.isEmpty, !text.containsBytes("\n"),
             text.utf8.count <= Self.messageMax
         else { return rule.message }

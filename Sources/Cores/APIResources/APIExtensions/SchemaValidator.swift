@@ -1,5 +1,6 @@
 import APISchema
 import Base
+import Expressions
 import JSON
 import Objects
 
@@ -10,6 +11,24 @@ struct SchemaValidator {
     private var path = FieldPath()
     /// Counts the values looked at: the alternative that went furthest tells what is wrong.
     private var visits = 0
+    /// The values that do not have their format.
+    private var malformed: [String] = []
+    /// A stored CRD may have a default that lacks its format. Objects must not be rejected for it.
+    private var trustsDefaults: Bool = true
+
+    static func faults(ofDefault value: JSON, by schema: CustomSchema) -> [FieldError] {
+        var validator: SchemaValidator = SchemaValidator()
+        validator.trustsDefaults = false
+        validator.validate(value, schema)
+        return validator.errors
+    }
+
+    /// Names the malformed values that an update may keep because they are stored already.
+    static func warnings(of document: JSON, by schema: CustomSchema) -> [String] {
+        var validator: SchemaValidator = SchemaValidator()
+        validator.validate(document, schema)
+        return Array(validator.malformed.prefix(10))
+    }
 
     /// What is wrong with a document, or with the value at a path in one.
     ///
@@ -41,6 +60,7 @@ struct SchemaValidator {
             case .array(let elements): check(elements, schema, old)
             default: break
             }
+            checkFormat(of: value, schema)
         }
         let choices = schema.rules.choices
         if !choices.isEmpty, !choices.contains(value), !(value.isNull && schema.isNullable) {
@@ -82,10 +102,29 @@ struct SchemaValidator {
         if let pattern = rules.pattern, !pattern.matches(text) {
             refuse(.string(text), "should match '\(pattern.source)'")
         }
-        if let format = rules.format, !format.fits(text) {
-            let value = JSON.string(text)
-            refuse(value, "must be of type \(format.rawValue): \(value.quoted)", .typeInvalid)
+    }
+
+    private mutating func checkFormat(of value: JSON, _ schema: CustomSchema) {
+        let name: String = schema.rules.formatName
+        guard !name.isEmpty, !trustsDefaults || value != schema.rules.defaultValue else { return }
+        switch (value, schema.type, name) {
+        case (.string(let text), _, _) where schema.rules.format?.fits(text) == false:
+            refuse(value, "must be of type \(name): \(value.quoted)", .typeInvalid)
+        case (.integer(let number), .integer, "int32") where Int32(exactly: number) == nil:
+            refuseRange(of: "integer", name)
+        case (.number(let number), .integer, "int32") where number.magnitude > 0x1p31,
+            (.number(let number), .integer, "int64") where number.magnitude >= 0x1p63:
+            refuseRange(of: "integer", name)
+        case (.number(let number), .number, "float") where Float(number).isInfinite:
+            refuseRange(of: "number", name)
+        default: return
         }
+        malformed.append("\(path.dotted): the stored value does not have the format \(name)")
+    }
+
+    private mutating func refuseRange(of type: String, _ format: String) {
+        let detail: String = "Checked value must be of type \(type) with format \(format)"
+        errors.append(FieldError(.invalid, "<nil>", value: "", "\(detail) in \(path.dotted)"))
     }
 
     private mutating func check(_ number: Double, _ value: JSON, _ rules: ValueRules) {

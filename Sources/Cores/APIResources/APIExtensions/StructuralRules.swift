@@ -31,7 +31,7 @@ enum StructuralRules {
         validateFeatures(of: schema, &v)
         validateMerging(of: schema, &v)
         if level == .root { validateRoot(schema, &v) }
-        validateExpressions(of: schema, isDocument: level == .root, &v)
+        validateExpressions(of: schema, &v)
         if schema.text("type") == "array", schema["items"] == nil {
             v.at("items") { $0.required("must be specified") }
         }

@@ -21,8 +21,8 @@ struct ValidationRule: Sendable {
     let isAboutChange: Bool
     private let takesOptional: Bool
 
-    /// Nil for a rule that cannot be read. Its definition was accepted because Kubernetes may know
-    /// more functions, so it does no harm to documents either.
+    /// Nil for a rule that cannot be read. Only a CRD from before 0.17 has one, and its objects
+    /// must stay writable.
     init?(_ json: JSON) {
         let rule = json.text("rule")
         guard let condition = try? Expression(rule, variables: Self.variables) else { return nil }

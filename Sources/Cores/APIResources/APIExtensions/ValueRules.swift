@@ -1,6 +1,6 @@
 import APISchema
+package import Expressions
 import JSON
-import Patterns
 
 /// What a schema asks of a value beside its type.
 package struct ValueRules: Sendable {
@@ -23,6 +23,9 @@ package struct ValueRules: Sendable {
     let sizes: (min: Int64?, max: Int64?)
     let pattern: TextPattern?
     package let format: TextFormat?
+    /// The format as the schema spells it, which may also be that of a number.
+    let formatName: String
+    let defaultValue: JSON?
     /// `enum`; empty where any value is good.
     let choices: [JSON]
     let required: [String]
@@ -52,7 +55,9 @@ package struct ValueRules: Sendable {
         counts = range("Items")
         sizes = range("Properties")
         pattern = json["pattern"]?.string.map(TextPattern.init)
-        format = TextFormat(rawValue: json.text("format"))
+        formatName = json.text("format")
+        format = TextFormat(named: formatName)
+        defaultValue = json["default"]
         choices = json.list("enum")
         required = json.list("required").compactMap(\.string)
         allOf = schemas("allOf")
@@ -63,18 +68,4 @@ package struct ValueRules: Sendable {
         oneOf = schemas("oneOf")
         not = json["not"]?.object.map { CustomSchema(.object($0)) }
     }
-}
-
-/// A regular expression that texts must match, as the schema has it.
-struct TextPattern: Sendable {
-    let source: String
-    /// Nil when it cannot be read; then it says nothing.
-    private let pattern: Pattern?
-
-    init(_ source: String) {
-        self.source = source
-        pattern = try? Pattern(source)
-    }
-
-    func matches(_ text: String) -> Bool { pattern?.matches(text) ?? true }
 }

@@ -107,7 +107,7 @@ package struct AdmissionMutation: Sendable {
     ) throws(Fault) -> JSON {
         let changed: JSON
         do throws(PatchError) {
-            changed = try JSONPatch(operations).apply(to: document)
+            changed = try JSONPatch(operations).apply(to: definition.schema.withNulls(document))
         } catch {
             // Who tests a value means only documents that have it.
             guard !error.isFailedTest else { return document }

@@ -203,7 +203,7 @@ enum AdmissionPolicyRules {
     static func warnings(_ document: JSON) -> [String] {
         let policy = AdmissionPolicy(document, bindings: [])
         return policy.unknownParts.map {
-            "\($0.field): this server cannot evaluate it: \($0.fault.message)"
+            "\($0.field): does not compile, and fails for every request: \($0.fault.message)"
         }
     }
 

@@ -1,5 +1,5 @@
 import APISchema
-import Base
+package import Base
 package import Expressions
 package import JSON
 package import Objects
@@ -85,7 +85,7 @@ package struct AdmissionPolicy: Sendable {
     }
 
     /// Expressions that this server cannot evaluate, though others may.
-    var unknownParts: [(field: String, fault: ExpressionFault)] {
+    package var unknownParts: [(field: String, fault: ExpressionFault)] {
         func parts(_ list: String, _ faults: [ExpressionFault?], _ field: String)
             -> [(field: String, fault: ExpressionFault)]
         {
@@ -128,43 +128,78 @@ extension AdmissionPolicy {
         package var faultOfNote: String?
     }
 
-    /// - Parameters:
-    ///   - values: what expressions see of the write.
-    ///   - budget: the steps that this policy and those after it may take.
-    package func judge(_ values: [String: ExpressionValue], spending budget: inout Int) -> Findings
-    {
-        var scope = AdmissionScope(values, variables: variables)
-        scope.budget = budget
-        defer { budget = scope.budget }
-        var findings = Findings()
-        do throws(ExpressionFault) {
-            guard try conditions.hold(in: &scope) else { return findings }
-            findings.failures = try failures(in: &scope)
-            try makeNotes(in: &scope, &findings)
-        } catch {
-            findings = Findings(failures: mayFail ? [] : [Failure(message: error.message)])
+    /// One binding's evaluation with one set of parameters. It advances by one validation at a
+    /// time, so that it can be paused.
+    package struct Run: Sendable {
+        fileprivate enum Stage: Equatable {
+            case conditions
+            case validation(Int)
+            case notes
+            case done
         }
-        return findings
+
+        /// The stored one may be replaced during a pause.
+        fileprivate let policy: AdmissionPolicy
+        fileprivate var scope: AdmissionScope
+        fileprivate var stage: Stage = .conditions
+        /// What is left for the validations.
+        fileprivate var budget: Int = AdmissionScope.bindingBudget
+        package fileprivate(set) var findings: Findings = Findings()
+
+        package var isDone: Bool { stage == .done }
+
+        /// Returns the steps that it took.
+        package mutating func advance() -> Int { policy.advance(&self) }
+    }
+
+    /// - Parameter values: what expressions see of the write.
+    package func begin(_ values: [String: ExpressionValue], zones: TimeZones) -> Run {
+        Run(policy: self, scope: AdmissionScope(values, variables: variables, zones: zones))
+    }
+
+    /// Conditions and audit annotations have budgets of their own.
+    private func advance(_ run: inout Run) -> Int {
+        var granted: Int = ExpressionLimits.budget
+        if case .validation = run.stage { granted = min(granted, run.budget) }
+        run.scope.budget = granted
+        do throws(ExpressionFault) {
+            switch run.stage {
+            case .conditions: run.stage = try conditions.hold(in: &run.scope) ? stage(at: 0) : .done
+            case .validation(let index):
+                if let failure = try failure(at: index, in: &run.scope) {
+                    run.findings.failures.append(failure)
+                }
+                run.budget -= granted - run.scope.budget
+                run.stage = stage(at: index + 1)
+            case .notes:
+                try makeNotes(in: &run.scope, &run.findings)
+                run.stage = .done
+            case .done: break
+            }
+        } catch {
+            run.findings = Findings(failures: mayFail ? [] : [Failure(message: error.message)])
+            run.stage = .done
+        }
+        return granted - run.scope.budget
+    }
+
+    private func stage(at index: Int) -> Run.Stage {
+        index < validations.count ? .validation(index) : .notes
     }
 
     /// Only an exhausted budget ends all.
-    private func failures(
-        in scope: inout AdmissionScope
-    ) throws(ExpressionFault) -> [Failure] {
-        var failures: [Failure] = []
-        for (index, validation) in validations.enumerated() {
-            do throws(ExpressionFault) {
-                guard try scope.value(of: validation.expression).bool != true else { continue }
-                failures.append(
-                    Failure(
-                        index: index, message: message(of: validation, &scope),
-                        reason: validation.reason))
-            } catch {
-                guard error.kind != .exhausted else { throw error }
-                if !mayFail { failures.append(Failure(index: index, message: error.message)) }
-            }
+    private func failure(
+        at index: Int, in scope: inout AdmissionScope
+    ) throws(ExpressionFault) -> Failure? {
+        let validation: Validation = validations[index]
+        do throws(ExpressionFault) {
+            guard try scope.value(of: validation.expression).bool != true else { return nil }
+            return Failure(
+                index: index, message: message(of: validation, &scope), reason: validation.reason)
+        } catch {
+            guard error.kind != .exhausted else { throw error }
+            return mayFail ? nil : Failure(index: index, message: error.message)
         }
-        return failures
     }
 
     private func message(of validation: Validation, _ scope: inout AdmissionScope) -> String {

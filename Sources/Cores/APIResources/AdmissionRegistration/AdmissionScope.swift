@@ -1,22 +1,28 @@
+package import Base
 package import Expressions
 import JSON
 
 /// What expressions see of one write, and what they may still cost.
-package struct AdmissionScope {
+package struct AdmissionScope: Sendable {
     /// What is seen, by its name.
     var values: [String: ExpressionValue]
     package var budget = ExpressionLimits.budget
     private let variables: [AdmissionPolicy.Variable]
+    private let zones: TimeZones
     /// The variables that have been asked for.
     private var settled: Set<Int> = []
     private var composed = ExpressionMap()
     /// What to say instead of that a variable is not there.
     private var faults: [String: String] = [:]
 
-    /// The match conditions of a webhook have a quarter of the budget to themselves.
-    package static let conditionsBudget = ExpressionLimits.budget / 4
+    /// The steps for all validations of one binding (Kubernetes' `RuntimeCELCostBudget`).
+    static let bindingBudget: Int = 10_000_000
 
-    package init(_ values: [String: ExpressionValue], variables: [AdmissionPolicy.Variable] = []) {
+    package init(
+        _ values: [String: ExpressionValue], variables: [AdmissionPolicy.Variable] = [],
+        zones: TimeZones
+    ) {
+        self.zones = zones
         self.values = values
         self.variables = variables
         if !variables.isEmpty { self.values["variables"] = .map(composed) }
@@ -35,7 +41,7 @@ package struct AdmissionScope {
         }
         try settle(expression.variables)
         do throws(ExpressionFault) {
-            return try read.evaluate(values, spending: &budget)
+            return try read.evaluate(values, spending: &budget, zones: zones)
         } catch {
             guard error.kind != .exhausted || budget > 0 else { throw Self.exhausted }
             throw ExpressionFault(
@@ -71,7 +77,7 @@ package struct AdmissionScope {
             let variable = variables[index]
             do throws(ExpressionFault) {
                 let value = try variable.expression.expression.get()
-                    .evaluate(values, spending: &budget)
+                    .evaluate(values, spending: &budget, zones: zones)
                 composed.set(.string(variable.name), value)
                 values["variables"] = .map(composed)
             } catch {

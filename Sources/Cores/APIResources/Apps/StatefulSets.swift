@@ -80,6 +80,11 @@ extension ResourceDefinition {
             v.at("serviceName") { $0.invalid(.string(service), fault) }
         }
         v.each("volumeClaimTemplates", of: spec) { v, claim in
+            // It becomes the name of a volume in each Pod.
+            let name: String = claim["metadata"]?.text("name") ?? ""
+            for fault in StringFormat.dnsLabel.faults(of: name) {
+                v.at(["metadata", "name"]) { $0.invalid(.string(name), fault) }
+            }
             v.at("spec") { StorageRules.validateClaim(claim["spec"] ?? [:], &$0) }
         }
     }

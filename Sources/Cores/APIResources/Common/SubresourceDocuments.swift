@@ -4,7 +4,7 @@ import JSON
 import Objects
 
 /// The documents that subresources take and the Store never holds: a Scale, a Binding, an Eviction,
-/// and the options of a connection. Webhooks and policies may change them all the same.
+/// a TokenRequest, and the options of a connection. Admission may change them all the same.
 extension Subresource {
     /// Their type; nil where they are those of the resource.
     package var documents: ResourceDefinition? { Self.documents[kind] }
@@ -13,6 +13,7 @@ extension Subresource {
         let all =
             [
                 .scales, .bindings, definition("Eviction", PolicyV1.eviction, group: "policy"),
+                definition("TokenRequest", BodyTypes.tokenRequest, group: "authentication.k8s.io"),
                 options("PodExecOptions", isStream: true) {
                     Field("command", .strings, "The command with its arguments.")
                 },

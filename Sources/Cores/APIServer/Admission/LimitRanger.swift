@@ -193,10 +193,14 @@ private struct LimitCheck {
     ) {
         guard let bound else { return }
         let head = "minimum \(name) usage per \(type) is \(bound)"
+        // A minimum of 1.2Gi from before 0.17 is stored as a fraction of a byte more.
+        func isBelow(_ amount: Amount) -> Bool {
+            amount.quantity < bound.quantity && !bound.quantity.isWholeBytes(of: amount.quantity)
+        }
         if let request {
-            if request.quantity < bound.quantity {
+            if isBelow(request) {
                 faults.append("\(head), but request is \(request)")
-            } else if let limit, limit.quantity < bound.quantity {
+            } else if let limit, isBelow(limit) {
                 faults.append("\(head), but limit is \(limit)")
             }
         } else {

@@ -9,6 +9,7 @@ import Objects
 struct WorkerRestriction {
     let name: String
     let profile: WorkerProfile
+    let exhaustedQuotas: Set<WorkerQuota>
 
     private static let platformLabels: Set<String> = [
         "kubernetes.io/arch", "kubernetes.io/os", "beta.kubernetes.io/arch",
@@ -31,6 +32,9 @@ struct WorkerRestriction {
     func fault(of document: JSON, replacing old: JSON?, _ resource: Resource, node: Node?)
         -> String?
     {
+        let excess: String? = WorkerQuota.fault(
+            of: document, replacing: old, resource, by: name, exhausted: exhaustedQuotas)
+        if let excess { return excess }
         switch resource {
         case .nodes: return fault(of: Node(document), replacing: old.map(Node.init))
         case .pods: return fault(of: Pod(document), replacing: old.map(Pod.init), on: node)
@@ -149,6 +153,8 @@ extension Evaluation {
         guard let worker else { return }
         let node: Node? =
             target.resource == .pods ? stored(.nodes, name: worker.name).map { Node($0.json) } : nil
+        // Else it could store anything there, outside of its quotas.
+        if let old { document["metadata"]?["managedFields"] = old["metadata"]?["managedFields"] }
         if let fault = worker.fault(of: document, replacing: old, target.resource, node: node) {
             throw .forbidden(
                 target.resource, target.name ?? "",

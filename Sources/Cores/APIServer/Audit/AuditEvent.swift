@@ -22,6 +22,8 @@ package struct AuditTrail: Sendable {
     private let request: AuditedRequest
     private let decision: AuditDecision
     private let receivedAt: WallTime
+    /// Each event after admission has these, besides those of its response.
+    package var connectionAnnotations: [AuditAnnotation] = []
 
     init(
         _ request: AuditedRequest, _ decision: AuditDecision, from origin: Origin,
@@ -89,7 +91,7 @@ package struct AuditTrail: Sendable {
                 "authorization.k8s.io/decision": verdict.isAllowed ? "allow" : "forbid",
                 "authorization.k8s.io/reason": .string(verdict.reason),
             ]
-            for annotation in response.auditAnnotations {
+            for annotation in connectionAnnotations + response.auditAnnotations {
                 annotations[annotation.name] = .string(annotation.value)
             }
             event["annotations"] = annotations

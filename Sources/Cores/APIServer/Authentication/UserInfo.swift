@@ -41,6 +41,13 @@ package struct UserInfo: Sendable, Equatable {
             name: "system:node:\(name)", groups: ["system:nodes", Self.authenticated])
     }
 
+    /// Without the group that authentication adds.
+    package static func serviceAccount(_ name: String, in namespace: String) -> UserInfo {
+        UserInfo(
+            name: "system:serviceaccount:\(namespace):\(name)",
+            groups: ["system:serviceaccounts", "system:serviceaccounts:\(namespace)"])
+    }
+
     package static let masters = "system:masters"
     package static let authenticated = "system:authenticated"
     package static let unauthenticated = "system:unauthenticated"

@@ -108,6 +108,8 @@ struct ProtobufEncoder {
         case (.number, .integer(let integer)): write(number, double: Double(integer))
         case (.number, .number(let double)): write(number, double: double)
         case (.bytes, _): write(number, bytes: value.string.flatMap(Base.Base64.decode) ?? [])
+        // Versions before 0.17 stored blanks, and Go rejects a whole list for the text "null".
+        case (.quantity, .null): write(number) { $0.write(1, text: "0") }
         case (.quantity, _): write(number) { $0.write(1, text: value.string ?? value.text) }
         case (.any, _): write(number) { $0.write(1, bytes: value.bytes) }
         case (.intOrString, _):

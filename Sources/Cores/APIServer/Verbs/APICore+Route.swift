@@ -151,11 +151,21 @@ extension APICore {
         let body = try body(of: request, as: kind.definition)
         let (document, warnings) = try kind.definition.decode(
             body.value, duplicates: body.duplicates, isFitting: body.isFitting, options.validation)
+        evaluation.options = options
+        let target: ResourceTarget = ResourceTarget(
+            definition: kind.definition, namespace: namespace, name: nil)
+        var admitted: JSON = document.retyped(as: target.resource)
+        if kind.isNamespaced { try evaluation.placeInNamespace(&admitted, target) }
+        admitted = try evaluation.mutated(.create, target, admitted)
+        // The shell has verified the signature of the token that was sent, and of no other.
+        let isSameToken: Bool = admitted["spec"]?["token"] == document["spec"]?["token"]
         let review = try evaluation.review(
-            kind, namespace: namespace, RequestBody(value: document),
-            reviewedClaims: request.reviewedClaims, evaluation.authorizer)
+            kind, namespace: namespace, RequestBody(value: admitted),
+            reviewedClaims: isSameToken ? request.reviewedClaims : nil, evaluation.authorizer)
+        try evaluation.askWebhooks(.create, target, admitted)
         return APIResponse(
-            code: 201, headers: APIResponse.warningHeaders(warnings), body: review.bytes)
+            code: 201, headers: APIResponse.warningHeaders(warnings + evaluation.admissionWarnings),
+            body: review.bytes)
     }
 
     private func resourceVerb(
@@ -192,6 +202,8 @@ extension APICore {
         }
         if target.subresource?.name == "token" {
             guard request.method == .post else { throw StatusError.methodNotAllowed }
+            evaluation.options = try WriteOptions(
+                query, userAgent: request.userAgent, kind: Self.optionsKind(request.method))
             var unused = Writes()
             try evaluation.checkNamespace(for: target, &unused)
             return .issueToken(try evaluation.token(target, body(of: request).value))
@@ -234,8 +246,10 @@ extension APICore {
                 !target.resource.isNamespaced || !target.namespace.isEmpty
             else { throw StatusError.methodNotAllowed }
             if target.resource == .bindings {
-                return try evaluation.bind(in: target.namespace, body(of: request).value)
+                return try evaluation.bind(postedTo: target, body(of: request).value)
             }
+            evaluation.options.isRestore =
+                query.bool("restore") && evaluation.user == UserInfo.system("admin")
             return try evaluation.create(target, body(of: request, as: target.definition))
         case (.post, _?, "binding"?):
             return try evaluation.bind(target, body(of: request).value)

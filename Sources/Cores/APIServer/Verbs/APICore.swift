@@ -52,12 +52,12 @@ package struct APICore: Sendable {
         refresh(from: snapshot, needsRoles: true)
     }
 
-    /// - Parameter needsRoles: whether somebody asks for them besides admission policies.
+    /// - Parameter needsRoles: whether somebody asks for them besides admission.
     private mutating func refresh(from snapshot: Snapshot, needsRoles: Bool) {
         served.refresh(from: snapshot)
         webhooks.refresh(from: snapshot)
         admission.refresh(from: snapshot)
-        if needsRoles || !admission.isEmpty { policies.refresh(from: snapshot) }
+        if needsRoles || hasDynamicAdmission { policies.refresh(from: snapshot) }
     }
 
     /// Hears of the changes that led from one revision to another.
@@ -147,6 +147,7 @@ package struct APICore: Sendable {
         if !webhooks.isEmpty { evaluation.webhooks = webhooks }
         if mayAsk {
             evaluation.inquiry = WebhookInquiry(answers ?? WebhookAnswers(seed: 0, at: wall))
+            if answers == nil { evaluation.policySteps = PolicyProgress.stepsOffLoop }
         }
         var outcome: APIOutcome
         do throws(StatusError) {
@@ -174,7 +175,7 @@ package struct APICore: Sendable {
         evaluation.lostNodes = lostNodes
         evaluation.indexes = indexes
         evaluation.admissionPolicies = admission
-        if request.needsRoles || !admission.isEmpty {
+        if request.needsRoles || hasDynamicAdmission {
             evaluation.authorizer = Authorizer(roles: policies.roles, snapshot: snapshot)
         }
         return evaluation
@@ -192,9 +193,12 @@ package struct APICore: Sendable {
 
     /// Evaluates a write of a part of podmesh itself.
     ///
-    /// - Parameter worker: what the cluster has fixed of the user, if that is a worker's kubelet.
+    /// - Parameters:
+    ///   - apparent: whom policies and webhooks see instead of the user.
+    ///   - worker: what the cluster has fixed of the user, if that is a worker's kubelet.
     package mutating func handle(
-        _ write: ObjectWrite, by user: UserInfo, worker: WorkerProfile? = nil, snapshot: Snapshot,
+        _ write: ObjectWrite, by user: UserInfo, appearingAs apparent: UserInfo? = nil,
+        worker: WorkerProfile? = nil, exhaustedQuotas: Set<WorkerQuota> = [], snapshot: Snapshot,
         at wall: WallTime, after answers: WebhookAnswers? = nil
     ) -> WriteOutcome {
         refresh(from: snapshot, needsRoles: false)
@@ -202,12 +206,15 @@ package struct APICore: Sendable {
             registry: registry, configuration: configuration, snapshot: snapshot,
             wall: answers?.wall ?? wall, random: random)
         evaluation.user = user
+        evaluation.apparentUser = apparent
         evaluation.worker = worker.map {
-            WorkerRestriction(name: NodeAuthorizer.node(of: user) ?? "", profile: $0)
+            WorkerRestriction(
+                name: NodeAuthorizer.node(of: user) ?? "", profile: $0,
+                exhaustedQuotas: exhaustedQuotas)
         }
         evaluation.lostNodes = lostNodes
         evaluation.options = WriteOptions(manager: user.managerName)
-        if !admission.isEmpty {
+        if hasDynamicAdmission {
             evaluation.admissionPolicies = admission
             evaluation.authorizer = Authorizer(roles: policies.roles, snapshot: snapshot)
         }
@@ -240,8 +247,9 @@ package struct APICore: Sendable {
         }
     }
 
-    /// Whether there is somebody whom an evaluation may have to ask.
-    private var mayAsk: Bool { !webhooks.isEmpty || registry.hasConverters }
+    private var hasDynamicAdmission: Bool { !webhooks.isEmpty || !admission.isEmpty }
+    /// Whether an evaluation may be suspended, for a webhook or between policies.
+    private var mayAsk: Bool { hasDynamicAdmission || registry.hasConverters }
 
     var bodyTooLarge: StatusError {
         StatusError(

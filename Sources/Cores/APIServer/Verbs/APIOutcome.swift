@@ -47,6 +47,7 @@ package enum APIOutcome: Sendable {
     /// What the loss of this node would do; of each, without a name.
     case failover(node: String?)
     /// Webhooks must be asked first. The daemon evaluates the request again with their answers.
+    /// Without calls, it does so after a pause: see ``PolicyProgress``.
     case ask([WebhookCall], WebhookAnswers)
 }
 
@@ -60,9 +61,25 @@ extension APIOutcome {
         case .commit(var commit):
             commit.response.auditAnnotations = annotations
             self = .commit(commit)
-        case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip,
-            .failover, .ask:
-            break
+        case .issueToken(var issue):
+            issue.auditAnnotations = annotations
+            self = .issueToken(issue)
+        case .stream(var stream):
+            stream.auditAnnotations = annotations
+            self = .stream(stream)
+        case .proxy(var proxied):
+            proxied.auditAnnotations = annotations
+            self = .proxy(proxied)
+        case .watch, .usage, .metrics, .openIDKeys, .gossip, .failover, .ask: break
+        }
+    }
+
+    /// The audit annotations of an admitted connection, which has no response to carry them.
+    package var connectionAnnotations: [AuditAnnotation] {
+        switch self {
+        case .stream(let stream): stream.auditAnnotations
+        case .proxy(let proxied): proxied.auditAnnotations
+        default: []
         }
     }
 }
@@ -111,6 +128,9 @@ package struct StreamRequest: Sendable, Equatable {
     /// Empty for port-forward.
     package var container: String
     package var kind: Kind
+    /// The path and query for a worker, which has no admission, if admission has changed them.
+    package var admittedURI: String?
+    var auditAnnotations: [AuditAnnotation] = []
 }
 
 /// The query of `pods/log` (`v1.PodLogOptions`).
@@ -156,13 +176,16 @@ package struct TokenIssue: Sendable, Equatable {
     package var document: JSON
     /// When another token should be asked for, as the document says; the claims may allow more.
     package var expiry: WallTime
+    var warnings: [String] = []
+    var auditAnnotations: [AuditAnnotation] = []
 
     /// - Parameter token: the signed JWT.
     package func response(token: String) -> APIResponse {
         var document = document
         document[path: ["status", "token"]] = .string(token)
-        var response = APIResponse(code: 201, body: document.bytes)
-        response.auditAnnotations = [
+        var response = APIResponse(
+            code: 201, headers: APIResponse.warningHeaders(warnings), body: document.bytes)
+        response.auditAnnotations = auditAnnotations + [
             AuditAnnotation(
                 name: "authentication.kubernetes.io/issued-credential-id",
                 value: "JTI=\(claims.text("jti"))")

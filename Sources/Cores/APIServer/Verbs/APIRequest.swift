@@ -40,6 +40,8 @@ package struct APIRequest: Sendable, Equatable {
     package var knownTag: String?
     /// The shell serves this path by rules of its own.
     package var bypassesAuthorizer = false
+    /// On a worker, the credentials of a client that is anonymous until a server has reviewed them.
+    package var unreviewedClient: KubeletAccess.Client?
     /// Whether the path was one below `/watch/`.
     private let isWatchPath: Bool
 

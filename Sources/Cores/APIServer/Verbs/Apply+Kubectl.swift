@@ -16,18 +16,33 @@ extension Evaluation {
     ) throws(ServerSideApply.Failure) -> JSON {
         let ownership = ownership(target)
         let schema = target.definition.documentSchema
+        let dropped: DroppedBlanks? = live.flatMap { DroppedBlanks(applied, to: $0, target) }
+        func normalize(_ document: inout JSON) {
+            dropped?.remove(from: &document)
+            schema.normalize(&document, keepsZeros: false)
+            completeValues(&document, replacing: live, target)
+        }
         func merged(force: Bool) throws(ServerSideApply.Failure) -> JSON {
-            try ownership.apply(applied, to: live, force: force) { document in
-                schema.normalize(&document, keepsZeros: false)
+            do throws(ServerSideApply.Failure) {
+                return try ownership.apply(applied, to: live, force: force, normalize: normalize)
+            } catch {
+                guard let live, target.definition.custom == nil else { throw error }
+                // A size that an older version has rounded is no conflict with its other owners.
+                return try ownership.apply(applied, to: live, force: force) { document in
+                    normalize(&document)
+                    target.definition.schema.keepWholeBytes(&document, of: live)
+                }
             }
         }
         do throws(ServerSideApply.Failure) {
             return try merged(force: options.force)
         } catch {
-            guard case .conflicts(let conflicts) = error, options.manager == "kubectl", let live
-            else { throw error }
-            let known = fieldsAppliedBefore(live, target)
-            let others = conflicts.filter { !known.contains($0.path) }
+            guard case .conflicts(let conflicts) = error, let live else { throw error }
+            let known: FieldSet =
+                options.manager == "kubectl" ? fieldsAppliedBefore(live, target) : FieldSet()
+            let others = conflicts.filter {
+                !known.contains($0.path) && !isDefault($0.manager, of: target)
+            }
             guard others.isEmpty else { throw .conflicts(others) }
             return try merged(force: true)
         }

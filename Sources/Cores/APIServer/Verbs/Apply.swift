@@ -119,6 +119,10 @@ extension Evaluation {
     ) throws(StatusError) -> JSON {
         do throws(ServerSideApply.Failure) {
             var merged = noting(sent, in: try apply(applied, to: live, target))
+            if live != JSON?.none, target.definition.custom == nil {
+                merged = merged.removingEmptied(
+                    by: applied, schema: target.definition.documentSchema.merge)
+            }
             // The last element may have gone from a list.
             target.definition.documentSchema.normalize(&merged, keepsZeros: false)
             return merged

@@ -13,6 +13,7 @@ extension Evaluation {
         var (document, warnings) = try target.definition.decode(
             body.value, duplicates: body.duplicates, isFitting: body.isFitting, options.validation)
         warnings += document.dropDoubleOwners()
+        if let planned = try replaceDefaultCRD(with: document, target, warnings) { return planned }
         return try create(target, document, warnings: warnings, code: 201)
     }
 
@@ -38,6 +39,8 @@ extension Evaluation {
         try placeInNamespace(&document, target)
         let version = UInt64(document["metadata"]?.text("resourceVersion") ?? "") ?? 0
         setSystemMetadata(&document)
+        completeValues(&document, replacing: nil, target)
+        let hasLabels: Bool = document["metadata"]?["labels"] != nil
         var target = target
         try draw(nameFor: &document, target)
         target.isNamedByBody = target.name == nil
@@ -50,15 +53,18 @@ extension Evaluation {
         if let existing, !options.isOfClient { throw alreadyExists(existing, target) }
         try admit(\.beforeCreate, &document, replacing: nil, target, &writes)
         target.definition.applyDefaults(&document)
+        let tolerated: [FieldError] = restoredErrors(of: document, target)
         let isOwned = try askMutators(&document, target, isApplied: isApplied)
         // What the server adds from here on belongs to nobody.
         if !isOwned, tracksManagers(of: target) { document = owned(document, target) }
+        if !hasLabels { dropDefaultedLabels(&document, target) }
         target.definition.prepareForCreate(&document)
         document = target.definition.canonical(document)
         try restrictNode(document, replacing: nil, target)
         try restrictWorker(&document, replacing: nil, target)
         try admit(\.onCreate, &document, replacing: nil, target, &writes)
         let errors = target.definition.validateCreate(document, zones: configuration.zones)
+            .filter { !tolerated.contains($0) }
         guard errors.isEmpty else { throw target.definition.invalid(document, errors) }
         let warnings = self.warnings(warnings, of: document, replacing: nil, target)
         try checkAdmission(&document, replacing: nil, target, &writes)

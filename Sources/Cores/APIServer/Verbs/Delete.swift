@@ -22,6 +22,7 @@ extension Evaluation {
         try checkPreconditions(options, current, old, target)
         try checkMayGo(target)
         try restrictNode(nil, replacing: old, target)
+        if isJudged { self.options.stated = admissionOptions(options, old, target).json }
         try askWebhooks(
             .delete, target, nil, replacing: old.withResourceVersion(current.modRevision))
         warnOfOrphans(target, options)
@@ -30,7 +31,7 @@ extension Evaluation {
         let response: PendingResponse
         switch step {
         case .remove where !definition.strategy.deletion.returnsObject:
-            var status = pending(plain: Self.success(old, target), warnings: admissionWarnings)
+            var status = pending(plain: Self.success(old, target))
             status.written = old
             response = status
         case .remove(let last):
@@ -54,6 +55,18 @@ extension Evaluation {
         case .remove, .nothing:
             return .commit(removal(of: current, old, target, response))
         }
+    }
+
+    /// Kubernetes fills in a single Pod's grace period before admission.
+    private func admissionOptions(
+        _ options: DeleteOptions, _ old: JSON, _ target: ResourceTarget
+    ) -> DeleteOptions {
+        guard let gracePeriod = target.definition.strategy.deletion.gracePeriod,
+            !target.isOfCollection, ObjectMeta(old["metadata"] ?? [:]).deletionTimestamp == nil
+        else { return options }
+        var filled: DeleteOptions = options
+        filled.gracePeriodSeconds = gracePeriod(old, options.gracePeriod)
+        return filled
     }
 
     private mutating func warnOfOrphans(_ target: ResourceTarget, _ options: DeleteOptions) {

@@ -30,12 +30,15 @@ extension Evaluation {
             var single = target
             single.namespace = key.namespace
             single.name = key.name
+            single.isOfCollection = true
             let planned: Planned
             do throws(StatusError) {
                 planned = try delete(single, options)
             } catch {
                 // Others are asked about together with this one.
-                guard let inquiry, inquiry.isOpen, !inquiry.isFull else { throw error }
+                guard let inquiry, inquiry.isOpen, !inquiry.isFull, !inquiry.isPaused else {
+                    throw error
+                }
                 continue
             }
             guard case .commit(let commit) = planned else { continue }
@@ -58,7 +61,8 @@ extension Evaluation {
             metadata: ["resourceVersion": .string(snapshot.revision.description)],
             documents: matches.map(\.document))
         let response = PendingResponse(
-            code: 200, body: .list(list), format: format, warnings: [], written: nil, wall: wall)
+            code: 200, body: .list(list), format: format, warnings: admissionWarnings,
+            written: nil, wall: wall)
         guard !writes.operations.isEmpty, !options.isDryRun else {
             return .answer(response, snapshot.revision)
         }

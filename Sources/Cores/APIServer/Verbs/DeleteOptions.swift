@@ -15,6 +15,23 @@ struct DeleteOptions: Sendable, Equatable {
     private(set) var pendingCode = 200
     /// Whether a client asks, who gets the resource's own policy where he names none.
     private var isOfClient = false
+    private var orphanDependents: Bool?
+
+    /// As admission sees them, apart from the kind and `dryRun`.
+    var json: JSON {
+        var json: JSON = [:]
+        json["gracePeriodSeconds"] = gracePeriod.map(JSON.integer)
+        if let uid { json[path: ["preconditions", "uid"]] = .string(uid) }
+        if let resourceVersion {
+            json[path: ["preconditions", "resourceVersion"]] = .string(resourceVersion)
+        }
+        if let orphanDependents {
+            json["orphanDependents"] = .bool(orphanDependents)
+        } else if let propagation {
+            json["propagationPolicy"] = .string(propagation.rawValue)
+        }
+        return json
+    }
 
     /// The grace that is asked for; less than none counts as a second.
     var gracePeriod: Int64? { gracePeriodSeconds.map { $0 < 0 ? 1 : $0 } }
@@ -69,6 +86,7 @@ struct DeleteOptions: Sendable, Equatable {
                         "orphanDependents and deletionPropagation cannot be both set"))
             }
         } else if let orphans {
+            orphanDependents = orphans
             propagation = orphans ? .orphan : .background
             if !orphans { pendingCode = 202 }
         }

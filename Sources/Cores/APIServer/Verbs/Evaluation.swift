@@ -14,6 +14,9 @@ struct Evaluation: Sendable {
     let wall: WallTime
     var random: Random
     var user = UserInfo.anonymous
+    /// Set for a controller, which built-in admission trusts and policies and webhooks must not.
+    var apparentUser: UserInfo?
+    var admissionUser: UserInfo { apparentUser ?? user }
     /// The Pod to which the request's token is bound. The user's extras could be impersonated.
     var tokenPod: (key: ObjectKey, uid: String)?
     var authorizer = Authorizer()
@@ -26,6 +29,8 @@ struct Evaluation: Sendable {
     var indexes: SelectorIndexes?
     /// The admission policies in force.
     var admissionPolicies = AdmissionPolicyIndex.empty
+    /// The steps that policies may still take before the evaluation pauses.
+    var policySteps: Int = PolicyProgress.stepsOnLoop
     /// Nil while no webhook judges writes.
     var webhooks: WebhookIndex?
     /// Whom it asks; nil while there is nobody who could be.
@@ -97,6 +102,10 @@ struct Evaluation: Sendable {
         _ found: [String], of document: JSON, replacing old: JSON?, _ target: ResourceTarget
     ) -> [String] {
         guard options.isOfClient, target.subresource == nil else { return found }
+        var found: [String] = found
+        if target.definition.resource == .cronJobs {
+            found += CronJob(document).clockChangeWarnings(in: configuration.zones, at: wall)
+        }
         guard let old else { return found + target.definition.warningsOfNew(document) }
         return found + target.definition.strategy.warnings(document, old)
     }
@@ -111,17 +120,15 @@ struct Evaluation: Sendable {
             text: definition.conversion?.keepsText ?? true ? text : nil)
     }
 
-    func pending(
-        plain document: JSON, code: Int = 200, warnings: [String] = []
-    ) -> PendingResponse {
+    func pending(plain document: JSON, code: Int = 200) -> PendingResponse {
         PendingResponse(
-            code: code, body: .plain(document), format: format, warnings: warnings,
+            code: code, body: .plain(document), format: format, warnings: admissionWarnings,
             written: nil, wall: wall)
     }
 }
 
 /// A remark on a request for the audit log, such as which policy a Pod was judged by.
-struct AuditAnnotation: Sendable, Equatable {
+package struct AuditAnnotation: Sendable, Equatable {
     var name: String
     var value: String
 }
@@ -142,7 +149,11 @@ struct WriteOptions: Sendable, Equatable {
     /// Whether a client writes, who wants advice and keeps to stricter rules than podmesh's own
     /// parts.
     var isOfClient = false
+    /// Whether the object comes from a backup, and so may be older than a rule.
+    var isRestore: Bool = false
     var validation = FieldValidation.ignore
+    /// What admission sees in `request.options`, apart from the kind and `dryRun`.
+    var stated: JSON = [:]
 
     init(manager: String) { self.manager = manager }
 
@@ -167,6 +178,9 @@ struct WriteOptions: Sendable, Equatable {
             }
         }
         force = query.bool("force")
+        for name in ["fieldManager", "fieldValidation"] {
+            if let text = query.first(name), !text.isEmpty { stated[name] = .string(text) }
+        }
         if !faults.isEmpty { throw ReadOptions.invalid(faults, kind: kind) }
     }
 

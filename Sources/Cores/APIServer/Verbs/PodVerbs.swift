@@ -8,24 +8,48 @@ import Store
 /// The subresources `binding` and `eviction` of Pods.
 extension Evaluation {
     /// A Binding that is posted to `bindings` names its Pod itself.
-    mutating func bind(in namespace: String, _ body: JSON) throws(StatusError) -> Planned {
+    mutating func bind(
+        postedTo bindings: ResourceTarget, _ body: JSON
+    ) throws(StatusError) -> Planned {
         guard let definition = registry[.pods] else { throw StatusError.unknownPath }
         let name = body["metadata"]?.text("name") ?? ""
         guard !name.isEmpty else {
             throw StatusError.invalid(
                 .bindings, name: "", [FieldError(.required, "metadata.name", "name is required")])
         }
+        var binding: ResourceTarget = bindings
+        binding.name = name
         return try bind(
-            ResourceTarget(definition: definition, namespace: namespace, name: name), body)
+            ResourceTarget(definition: definition, namespace: binding.namespace, name: name), body,
+            admittedAs: binding)
     }
 
     mutating func bind(_ target: ResourceTarget, _ body: JSON) throws(StatusError) -> Planned {
         guard target.resource == .pods else { throw StatusError.methodNotAllowed }
-        let name = target.name ?? ""
         var binding = target
         binding.subresource = target.definition.subresource("binding")
-        var body = body
-        if isJudged { body = try mutated(.create, binding, body.retyped(as: .bindings)) }
+        return try bind(target, body, admittedAs: binding)
+    }
+
+    /// A Binding or an Eviction after mutating admission. It must name the Pod of the path,
+    /// because a policy may exempt namespaces or names by the object.
+    private mutating func mutated(
+        _ body: JSON, as resource: Resource, _ target: ResourceTarget
+    ) throws(StatusError) -> JSON {
+        guard isJudged else { return body }
+        var document: JSON = body.retyped(as: resource)
+        try placeInNamespace(&document, target)
+        if ObjectMeta(document["metadata"] ?? [:]).name.isEmpty {
+            document[path: ["metadata", "name"]] = .string(target.name ?? "")
+        }
+        return try mutated(.create, target, document)
+    }
+
+    private mutating func bind(
+        _ target: ResourceTarget, _ body: JSON, admittedAs binding: ResourceTarget
+    ) throws(StatusError) -> Planned {
+        let name = target.name ?? ""
+        let body: JSON = try mutated(body, as: .bindings, binding)
         let node = body["target"]?["name"]?.string ?? ""
         let kind = body["target"]?["kind"]?.string ?? ""
         let given = body["metadata"]?["name"]?.string ?? ""
@@ -132,16 +156,16 @@ extension Evaluation {
         if isRestrictedToNode {
             try restrictNode(nil, replacing: existing(target).json, target)
         }
-        var body = body
-        if isJudged { body = try mutated(.create, target, body.retyped(as: Self.evictions)) }
+        let body: JSON = try mutated(body, as: Self.evictions, target)
         let deletion = try DeleteOptions(.empty, body: body["deleteOptions"] ?? [:])
         var plain = target
         plain.subresource = nil
         options.isDryRun = options.isDryRun || deletion.isDryRun
         var deleteOptions = deletion
         deleteOptions.isDryRun = options.isDryRun
-        try chargeBudget(for: existing(target).json, &writes)
+        // Before the budget: operators move a Pod when their webhook hears of its eviction.
         try askWebhooks(.create, target, body)
+        try chargeBudget(for: existing(target).json, &writes)
         let planned = try withoutWebhooks { evaluation throws(StatusError) in
             try evaluation.delete(plain, deleteOptions)
         }

@@ -33,6 +33,9 @@ package struct ProxyRequest: Sendable, Equatable {
     package var prefix: String
     /// Set for a request that a server answers which extends the API.
     package var extensionServer: ExtensionServerRequest?
+    /// The path and query for a worker, which has no admission, if admission has changed them.
+    package var admittedURI: String?
+    var auditAnnotations: [AuditAnnotation] = []
 
     package init(destination: Destination, path: String, prefix: String) {
         self.destination = destination
@@ -86,7 +89,7 @@ extension Evaluation {
             throw StatusError(.badRequest, "address not allowed")
         }
         if case .kubelet = destination, path.hasBytePrefix(Self.containerLogs) {
-            return try containerLog(path, request)
+            return try containerLog(path, on: name.name, request)
         }
         // Links that are relative need the slash; Kubernetes sends the client there, too.
         if path.isEmpty, !request.isUpgrade, [.get, .head].contains(request.method) {
@@ -105,13 +108,17 @@ extension Evaluation {
 
     /// The kubelet's own way to a log: `/containerLogs/NAMESPACE/POD/CONTAINER`.
     private mutating func containerLog(
-        _ path: String, _ request: APIRequest
+        _ path: String, on node: String, _ request: APIRequest
     ) throws(StatusError) -> APIOutcome {
         let names = path.dropFirstBytes(Self.containerLogs.utf8.count).splitBytes(separator: "/")
             .map(String.init)
         guard names.count == 3, let pods = registry[.pods], [.get, .head].contains(request.method)
         else { throw StatusError.unknownPath }
         let target = ResourceTarget(definition: pods, namespace: names[0], name: names[1])
+        // The client is authorized for this node alone, and must not learn what others run.
+        guard try Pod(existing(target).json).nodeName == node else {
+            throw .notFound(.pods, names[1])
+        }
         let query = try QueryParameters("container=\(names[2])&\(request.query)")
         return try stream(.log, target, query, request)
     }

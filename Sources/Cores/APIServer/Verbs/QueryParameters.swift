@@ -65,6 +65,12 @@ package struct QueryParameters: Sendable {
 
     /// Undoes percent-encoding; nil when an escape is broken or the bytes are no UTF-8.
     static func decoded(_ text: Substring.UTF8View, plusIsSpace: Bool) -> String? {
+        decodedBytes(text, plusIsSpace: plusIsSpace).flatMap {
+            String(validating: $0, as: UTF8.self)
+        }
+    }
+
+    static func decodedBytes(_ text: Substring.UTF8View, plusIsSpace: Bool) -> [UInt8]? {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(text.count)
         var iterator = text.makeIterator()
@@ -81,7 +87,22 @@ package struct QueryParameters: Sendable {
                 bytes.append(byte)
             }
         }
-        return String(validating: bytes, as: UTF8.self)
+        return bytes
+    }
+
+    var text: String {
+        pairs.map { "\(Self.encoded($0.name))=\(Self.encoded($0.value))" }.joined(separator: "&")
+    }
+
+    /// Percent-encodes all but the slash and unreserved characters (RFC 3986 §2.3).
+    static func encoded(_ text: String) -> String {
+        text.utf8.map { byte -> String in
+            switch Unicode.Scalar(byte) {
+            case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~", "/":
+                String(Unicode.Scalar(byte))
+            default: (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+            }
+        }.joined()
     }
 
     private static func hexDigit(_ byte: UInt8) -> UInt8? {

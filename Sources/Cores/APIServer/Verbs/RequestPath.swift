@@ -59,6 +59,8 @@ struct ResourceTarget: Sendable {
     var name: String?
     /// Whether the path had no name, so that no right to that name alone counts.
     var isNamedByBody = false
+    /// Whether the object is deleted with its collection, by a request that has no name.
+    var isOfCollection: Bool = false
     var subresource: Subresource?
     /// Of a `proxy` subresource, what follows it, as it came; with its slash, or empty.
     var proxiedPath: String?

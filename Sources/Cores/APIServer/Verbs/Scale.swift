@@ -135,7 +135,7 @@ extension Evaluation {
         var document = document
         if isJudged {
             let former = try scale(of: old, target).withResourceVersion(current.modRevision)
-            let wanted = try scale(of: document, target)
+            let wanted = try scale(of: document, target).withResourceVersion(current.modRevision)
             let changed = try mutated(.update, target, wanted, replacing: former)
             if changed["spec"] != wanted["spec"] {
                 document[path: target.definition.scalePaths.specReplicas] = .integer(

@@ -10,15 +10,17 @@ extension Evaluation {
     mutating func token(
         _ target: ResourceTarget, _ body: JSON
     ) throws(StatusError) -> TokenIssue {
-        var request = body
+        var request = body.retyped(as: Self.tokenRequests)
         try placeInNamespace(&request, target)
+        request[path: ["spec", "expirationSeconds"]] = .integer(Self.seconds(of: request))
+        try restrictToken(request["spec"] ?? [:], target)
+        request = try mutated(.create, target, request)
         let account = try existing(target).json
         try checkMetadata(of: request, fits: account)
         let spec = request["spec"] ?? [:]
-        try restrictToken(spec, target)
         var audiences = spec["audiences"].strings
         if audiences.isEmpty { audiences = [configuration.tokenIssuer] }
-        let seconds = spec["expirationSeconds"]?.integer ?? 3_600
+        let seconds = Self.seconds(of: request)
         guard (600...(1 << 32)).contains(seconds) else {
             throw StatusError.invalid(
                 Self.tokenRequests, name: "",
@@ -30,6 +32,8 @@ extension Evaluation {
                             : "may not specify a duration larger than 2^32 seconds")
                 ])
         }
+        var document: JSON = completed(request, for: account, audiences)
+        try askWebhooks(.create, target, document)
         var kubernetes: JSON = [
             "namespace": .string(target.namespace),
             "serviceaccount": Self.reference(account),
@@ -60,20 +64,29 @@ extension Evaluation {
             "sub": .string(
                 "system:serviceaccount:\(target.namespace):\(target.name ?? "")"),
         ]
-        var document: JSON = [
-            "kind": "TokenRequest", "apiVersion": "authentication.k8s.io/v1",
-            "metadata": [
-                "name": .string(target.name ?? ""), "namespace": .string(target.namespace),
-                "uid": account["metadata"]?["uid"] ?? "", "creationTimestamp": .string(now),
-            ],
-        ]
-        var filled = spec
-        filled["audiences"] = .array(audiences.map(JSON.string))
-        filled["expirationSeconds"] = .integer(seconds)
-        if filled["boundObjectRef"] == nil { filled["boundObjectRef"] = .null }
-        document["spec"] = filled
         document["status"] = ["expirationTimestamp": .string(expiry.rfc3339)]
-        return TokenIssue(claims: claims, document: document, expiry: expiry)
+        return TokenIssue(
+            claims: claims, document: document, expiry: expiry, warnings: admissionWarnings)
+    }
+
+    private static func seconds(of request: JSON) -> Int64 {
+        request["spec"]?["expirationSeconds"]?.integer ?? 3_600
+    }
+
+    /// The TokenRequest as validating admission and the client see it.
+    private func completed(_ request: JSON, for account: JSON, _ audiences: [String]) -> JSON {
+        var metadata: JSON = [:]
+        for name in ["name", "namespace", "uid"] { metadata[name] = account["metadata"]?[name] }
+        metadata["creationTimestamp"] = .string(now)
+        for name in ["labels", "annotations"] { metadata[name] = request["metadata"]?[name] }
+        var spec: JSON = request["spec"] ?? [:]
+        spec["audiences"] = .array(audiences.map(JSON.string))
+        spec["expirationSeconds"] = .integer(Self.seconds(of: request))
+        if spec["boundObjectRef"] == nil { spec["boundObjectRef"] = .null }
+        return [
+            "kind": "TokenRequest", "apiVersion": "authentication.k8s.io/v1", "metadata": metadata,
+            "spec": spec, "status": ["token": ""],
+        ]
     }
 
     /// What the volume asks for that admission mounts into every Pod. The kubelet renews it as any

@@ -57,6 +57,7 @@ extension Evaluation {
         try checkVersion(of: document, current, target)
         try checkUID(of: document, old, target)
         keepSystemMetadata(&document, old, target)
+        completeValues(&document, replacing: old, target)
         definition.applyDefaults(&document)
         var writes = Writes(basedOn: definition)
         if target.subresource == nil {
@@ -66,6 +67,7 @@ extension Evaluation {
         try restrictWorker(&document, replacing: old, target)
         let isOwned = try askMutators(
             &document, replacing: old, since: current.modRevision, target, isApplied: isApplied)
+        keepWholeBytes(&document, of: old, target)
         if target.subresource?.name == "finalize" {
             document = finalized(document, old)
         } else {
@@ -90,11 +92,8 @@ extension Evaluation {
         document = definition.stored(document)
 
         if options.isDryRun {
-            if definition.conversion?.webhook != nil {
-                _ = try storedBytes(&document, definition)
-            }
-            return .answer(
-                pending(document, definition, warnings: warnings), current.modRevision)
+            let result: JSON = try dryRunResult(document, replacing: old, definition)
+            return .answer(pending(result, definition, warnings: warnings), current.modRevision)
         }
         if isReadyToGo(document, definition) {
             // The last finalizer is gone from an object that waits for deletion.
@@ -112,6 +111,15 @@ extension Evaluation {
         writes.operations.append(.put(target.key, text))
         return .commit(
             writes.commit(pending(document, definition, warnings: warnings, text: text)))
+    }
+
+    /// A write that changes nothing shows no new time, which `kubectl diff` would report.
+    private mutating func dryRunResult(
+        _ document: JSON, replacing old: JSON, _ definition: ResourceDefinition
+    ) throws(StatusError) -> JSON {
+        var result: JSON = isChanged(document, from: old) ? document : old
+        if definition.conversion?.webhook != nil { _ = try storedBytes(&result, definition) }
+        return result
     }
 
     /// Whether more changes than the times of managers, which are set before it is known that a

@@ -16,8 +16,7 @@ package enum BodyTypes {
         "policy/v1/Eviction": PolicyV1.eviction,
         "policy/v1beta1/Eviction": PolicyV1.eviction,
         "authentication.k8s.io/v1/SelfSubjectReview": selfSubjectReview,
-        "authentication.k8s.io/v1/TokenRequest": review(
-            "TokenRequest", .authentication, tokenRequestSpec),
+        "authentication.k8s.io/v1/TokenRequest": tokenRequest,
         "authentication.k8s.io/v1/TokenReview": tokenReview,
         "authorization.k8s.io/v1/LocalSubjectAccessReview": localSubjectAccessReview,
         "authorization.k8s.io/v1/SelfSubjectAccessReview": selfSubjectAccessReview,
@@ -27,6 +26,8 @@ package enum BodyTypes {
 
     package static let selfSubjectReview = review(
         "SelfSubjectReview", .authentication, status: selfSubjectReviewStatus)
+    package static let tokenRequest: ObjectSchema = review(
+        "TokenRequest", .authentication, tokenRequestSpec)
     package static let tokenReview = review(
         "TokenReview", .authentication, tokenReviewSpec, status: tokenReviewStatus)
     package static let localSubjectAccessReview = review(

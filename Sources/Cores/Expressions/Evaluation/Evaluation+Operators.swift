@@ -5,6 +5,8 @@ extension Evaluation {
     mutating func binary(
         _ symbol: BinaryOperator, _ left: Syntax, _ right: Syntax
     ) throws(ExpressionFault) -> ExpressionValue {
+        // cel-go optimizes this to a constant, so an error on the left does not matter.
+        if symbol == .within, right.constant?.list?.isEmpty == true { return false }
         let left = try value(of: left)
         let right = try value(of: right)
         switch symbol {
@@ -60,6 +62,7 @@ extension ExpressionValue {
         switch (symbol, self) {
         case (.not, .bool(let value)): return .bool(!value)
         case (.negative, .double(let value)): return .double(-value)
+        case (.negative, .duration(let span)): return .duration(try span.negated)
         case (.negative, .int(let value)):
             guard value != .min else { throw .intOverflow }
             return .int(-value)

@@ -1,11 +1,15 @@
+import Base
+
 /// One evaluation of an expression. It recurses as deep as the parser let the expression nest.
 struct Evaluation {
     /// The variables. One that is not given has no value.
     var slots: [ExpressionValue?]
     private let names: [String]
     var meter: Meter
+    private let zones: TimeZones
 
-    init(slots: [ExpressionValue?], names: [String], budget: Int) {
+    init(slots: [ExpressionValue?], names: [String], budget: Int, zones: TimeZones) {
+        self.zones = zones
         self.slots = slots
         self.names = names
         meter = Meter(budget: budget)
@@ -21,8 +25,10 @@ struct Evaluation {
         case .has(let target, let name): return .bool(try value(of: target).has(name))
         case .element(let target, let index, let isOptional):
             let target = try value(of: target)
+            if case .optional(nil) = target { return target }
             return try target.element(try value(of: index), isOptional: isOptional)
-        case .call(_, let functions, let arguments): return try call(functions, arguments)
+        case .call(let name, let functions, let arguments):
+            return try call(name, functions, arguments)
         case .unary(let symbol, let operand): return try value(of: operand).applying(symbol)
         case .binary(let symbol, let left, let right): return try binary(symbol, left, right)
         case .all(let operands): return .bool(try decide(operands, stopAt: false))
@@ -74,19 +80,40 @@ struct Evaluation {
     }
 
     private mutating func call(
-        _ functions: [Function], _ operands: [Syntax]
+        _ name: String, _ functions: [Function], _ operands: [Syntax]
     ) throws(ExpressionFault) -> ExpressionValue {
         var arguments: [ExpressionValue] = []
         arguments.reserveCapacity(operands.count)
         for operand in operands {
             let argument = try value(of: operand)
             try meter.charge(bytes: argument.length)
+            if arguments.isEmpty, name == ".or" || name == ".orValue" {
+                // cel-go takes a plain value for one that is present, and then does not evaluate
+                // the alternative. Published policies rely on both.
+                guard case .optional(let content) = argument else { return argument }
+                if let content { return name == ".or" ? argument : content }
+            }
             arguments.append(argument)
         }
+        try applyNamedZone(&arguments)
         for function in functions {
             if let value = try function.body(arguments, &meter) { return value }
         }
         throw .noOverload
+    }
+
+    /// The library knows only fixed offsets, so `time.getHours('Europe/Berlin')` gets local time.
+    @inline(never)
+    private mutating func applyNamedZone(
+        _ arguments: inout [ExpressionValue]
+    ) throws(ExpressionFault) {
+        guard arguments.count == 2, case .timestamp(let time) = arguments[0],
+            case .string(let name) = arguments[1], name != "UTC", !name.containsBytes(":")
+        else { return }
+        // Each lookup reads a file.
+        try meter.charge(1_000)
+        guard let rules = name.isEmpty ? .utc : zones[name] else { return }
+        arguments = [.timestamp(time + .seconds(rules.period(at: time.seconds).offset)), "UTC"]
     }
 
     private mutating func optionalMap(
@@ -126,7 +153,7 @@ struct Evaluation {
                 guard let content else { continue }
                 value = content
             }
-            try map.add(key, value)
+            if !map.replace(key, value) { try map.add(key, value) }
         }
         return map
     }

@@ -1,4 +1,5 @@
-/// Fields and elements. What is taken from an optional is an optional again.
+/// Fields and elements. What is taken from an optional is an optional again. As in cel-go, null and
+/// scalars merely lack every field, so a test for one is no error.
 extension ExpressionValue {
     func member(_ name: FieldName, isOptional: Bool) throws(ExpressionFault) -> ExpressionValue {
         switch self {
@@ -13,7 +14,10 @@ extension ExpressionValue {
             return .optional(message.fields[.string(name.text)])
         case .access(let question) where name.text == "requestResource":
             return .access(question.ofRequest)
-        default: throw .noOverload
+        case .list: throw .noOverload
+        default:
+            guard isOptional else { throw .noKey(name.text) }
+            return .optional(nil)
         }
     }
 
@@ -22,7 +26,8 @@ extension ExpressionValue {
         case .map(let map): return map.has(name)
         case .optional(let content): return try content?.has(name) ?? false
         case .message(let message): return message.fields.has(name.text)
-        default: throw .noOverload
+        case .list: throw .noOverload
+        default: return false
         }
     }
 
@@ -45,7 +50,9 @@ extension ExpressionValue {
             throw ExpressionFault(.failed, "index out of bounds: \(place)")
         case .optional(let content):
             return try content?.element(index, isOptional: true) ?? .optional(nil)
-        default: throw .noOverload
+        default:
+            guard isOptional else { throw .noKey(index.text ?? index.typeName) }
+            return .optional(nil)
         }
     }
 }

@@ -228,7 +228,7 @@ extension Double {
         return grouped + text.suffix(fromByte: ".")
     }
 
-    /// `3.140000 × 10⁰⁰` with narrow spaces. cel-go takes a precision for a width, so there are
+    /// The form is `3.140000×10⁰⁰`. cel-go takes a precision for a width, so there are
     /// always six decimals.
     fileprivate var scientific: String {
         if let nameOfNone { return nameOfNone }
@@ -241,7 +241,7 @@ extension Double {
         if size == 10_000_000 { (size, exponent) = (1_000_000, exponent + 1) }
         let text = String(size + 10_000_000).dropFirst()
         var written = self < 0 ? "-" : ""
-        written += "\(text.prefix(1)).\(text.dropFirst())\u{202F}×\u{202F}10"
+        written += "\(text.prefix(1)).\(text.dropFirst())×10"
         if exponent < 0 { written += "⁻" }
         let raised = Array("⁰¹²³⁴⁵⁶⁷⁸⁹")
         for digit in String(abs(exponent) + 1_000).suffix(abs(exponent) < 100 ? 2 : 3) {

@@ -10,7 +10,7 @@ extension Library {
         }
         add(".sum", arguments: 1) { (arguments, meter) throws(ExpressionFault) in
             guard case .list(let list) = arguments[0] else { return nil }
-            guard var sum = list.first else { return list.isOfDurations ? .duration(.zero) : 0 }
+            guard var sum = list.first else { return list.emptySum }
             for element in list.dropFirst() { sum = try sum.sum(with: element, &meter) }
             return sum
         }

@@ -51,7 +51,6 @@ extension ExpressionValue {
         case .string, .bytes, .list, .map: length == 0
         case .duration(let span): span == .zero
         case .timestamp(let time): time == WallTime(seconds: WallTime.range.lowerBound)
-        case .optional(let content): content == nil
         default: false
         }
     }

@@ -1,7 +1,10 @@
-import Objects
-
 /// Functions of texts, whose positions count code points.
 extension Library {
+    private static let escapes: [Unicode.Scalar: String] = [
+        "\u{7}": "\\a", "\u{8}": "\\b", "\t": "\\t", "\n": "\\n", "\u{B}": "\\v", "\u{C}": "\\f",
+        "\r": "\\r", "\\": "\\\\", "\"": "\\\"",
+    ]
+
     mutating func addStrings() {
         add(".startsWith") { (text: String, start: String) in
             text.utf8.starts(with: start.utf8)
@@ -25,7 +28,11 @@ extension Library {
             let end = start.reversed().drop { $0.properties.isWhitespace }
             return String(String.UnicodeScalarView(end.reversed()))
         }
-        add("strings.quote") { (text: String) in quotedText(text) }
+        add("strings.quote") { (text: String) in
+            // Unlike Go's `%q`, it leaves other control characters as they are.
+            let parts: [String] = text.unicodeScalars.map { Self.escapes[$0] ?? String($0) }
+            return "\"" + parts.joined() + "\""
+        }
         add(".charAt") { (text: String, position: Int64) throws(ExpressionFault) in
             let scalars = Array(text.unicodeScalars)
             guard (0...Int64(scalars.count)).contains(position) else {

@@ -1,4 +1,3 @@
-package import APISchema
 import Base
 import Objects
 
@@ -94,7 +93,7 @@ extension Span: Operand {
     var value: ExpressionValue { .duration(self) }
 }
 
-extension Quantity: Operand {
+extension ExactQuantity: Operand {
     init?(_ value: ExpressionValue) {
         guard case .quantity(let quantity) = value else { return nil }
         self = quantity

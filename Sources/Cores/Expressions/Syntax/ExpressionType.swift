@@ -1,44 +1,85 @@
-/// What is known of a value before there is one.
-package enum ExpressionType: Sendable {
-    /// Nothing: evaluation finds out.
-    case any
-    case bool, int, double, string
-    indirect case list(ExpressionType)
-    indirect case map(ExpressionType)
-    case object(any ExpressionFields)
-    /// One that the expression makes, by the name of its type.
-    case message(String)
+/// The static type of a CEL expression. Types are equal when their names and parameters are.
+package final class ExpressionType: Sendable, Equatable, CustomStringConvertible {
+    let name: String
+    let parameters: [ExpressionType]
+    /// The fields of an object; nil for every other type.
+    let fields: (any ExpressionFields)?
+    /// The number of a type variable, which stands for a type that is yet to be inferred.
+    let variable: Int?
+    /// The bytes of all names in the type.
+    let size: Int
 
-    fileprivate init(_ constant: ExpressionValue) {
-        self =
-            switch constant {
-            case .bool: .bool
-            case .int: .int
-            case .double: .double
-            case .string: .string
-            default: .any
-            }
+    init(
+        _ name: String, _ parameters: [ExpressionType] = [], fields: (any ExpressionFields)? = nil,
+        variable: Int? = nil
+    ) {
+        self.name = name
+        self.parameters = parameters
+        self.fields = fields
+        self.variable = variable
+        size = parameters.reduce(name.utf8.count) { $0 + $1.size }
     }
 
-    /// The name of a plain value's type, or of a message's; nil for others, which no operator is
-    /// checked with.
-    var name: String? {
-        switch self {
-        case .bool: "bool"
-        case .int: "int"
-        case .double: "double"
-        case .string: "string"
-        case .message(let name): name
-        case .any, .list, .map, .object: nil
+    /// The type of a value that is only checked when the expression is evaluated.
+    package static let any: ExpressionType = ExpressionType("dyn")
+    package static let bool: ExpressionType = ExpressionType("bool")
+    package static let int: ExpressionType = ExpressionType("int")
+    package static let double: ExpressionType = ExpressionType("double")
+    package static let string: ExpressionType = ExpressionType("string")
+    package static let bytes: ExpressionType = ExpressionType("bytes")
+    package static let timestamp: ExpressionType = ExpressionType("timestamp")
+    package static let duration: ExpressionType = ExpressionType("duration")
+    static let uint: ExpressionType = ExpressionType("uint")
+    static let null: ExpressionType = ExpressionType("null")
+
+    package static func list(_ element: ExpressionType) -> ExpressionType {
+        ExpressionType("list", [element])
+    }
+
+    package static func map(_ value: ExpressionType, by key: ExpressionType = .string)
+        -> ExpressionType
+    {
+        ExpressionType("map", [key, value])
+    }
+
+    package static func optional(_ content: ExpressionType) -> ExpressionType {
+        ExpressionType("optional_type", [content])
+    }
+
+    package static func object(_ fields: any ExpressionFields, named name: String = "object")
+        -> ExpressionType
+    {
+        ExpressionType(name, fields: fields)
+    }
+
+    static func of(literal: ExpressionValue) -> ExpressionType {
+        switch literal {
+        case .null: .null
+        case .type(let name): ExpressionType("type", [ExpressionType(name)])
+        default: ExpressionType(literal.typeName)
         }
     }
 
-    /// The type of an element.
-    var element: ExpressionType {
-        switch self {
-        case .list(let element), .map(let element): element
-        default: .any
-        }
+    /// The type inside an optional; nil for every other type.
+    var content: ExpressionType? { name == "optional_type" ? parameters.first : nil }
+
+    /// Whether nothing is known of the type.
+    var isOpen: Bool { variable != nil || self == .any }
+
+    /// cel-go lets null stand for messages and library types, but not for its basic types.
+    var isNullable: Bool {
+        !["bool", "int", "uint", "double", "string", "bytes", "list", "map", "type"].contains(name)
+    }
+
+    /// A type variable that was never inferred is shown as `dyn`.
+    package var description: String {
+        parameters.isEmpty
+            ? name : "\(name)(\(parameters.map(\.description).joined(separator: ", ")))"
+    }
+
+    package static func == (left: ExpressionType, right: ExpressionType) -> Bool {
+        left.name == right.name && left.variable == right.variable
+            && left.parameters == right.parameters
     }
 }
 
@@ -46,68 +87,4 @@ package enum ExpressionType: Sendable {
 package protocol ExpressionFields: Sendable {
     /// Nil when there is no such field.
     func type(of field: String) -> ExpressionType?
-}
-
-extension BinaryOperator {
-    /// The type of the result; nil when there is none for operands of these types.
-    fileprivate func result(_ left: String, _ right: String) -> ExpressionType? {
-        let numbers = ["int", "double"]
-        switch self {
-        case .within: return .bool
-        case .less, .lessOrEqual, .greater, .greaterOrEqual, .equal, .unequal:
-            return left == right || numbers.contains(left) && numbers.contains(right) ? .bool : nil
-        case .plus, .minus, .times, .divided, .modulo:
-            guard left == right else { return nil }
-            switch left {
-            case "int": return .int
-            case "double" where self != .modulo: return .double
-            case "string" where self == .plus: return .string
-            default: return nil
-            }
-        }
-    }
-}
-
-/// Checks of types, where those of the variables are given.
-extension Parser {
-    func type(of part: Part) -> ExpressionType {
-        part.syntax.constant.map { ExpressionType($0) } ?? part.type
-    }
-
-    /// - Parameter place: where the operator stands.
-    func type(
-        of symbol: BinaryOperator, _ left: Part, _ right: Part, at place: Int
-    ) throws(ExpressionFault) -> ExpressionType {
-        guard !types.isEmpty, let left = type(of: left).name, let right = type(of: right).name
-        else { return .any }
-        if let result = symbol.result(left, right) { return result }
-        throw fault(
-            "found no matching overload for '_\(symbol.rawValue)_' applied to "
-                + "'(\(left), \(right))'", at: place)
-    }
-
-    /// - Parameter place: where the name of the field stands.
-    func check(
-        _ field: String, of message: MessageType, is value: Part, at place: Int
-    ) throws(ExpressionFault) {
-        guard let fields = message.fields else { return }
-        guard let declared = fields[field] else {
-            throw fault("undefined field '\(field)'", at: place)
-        }
-        guard let wanted = declared.name, let given = type(of: value).name, given != wanted else {
-            return
-        }
-        throw fault(
-            "expected type of field '\(field)' is '\(wanted)' but provided type is '\(given)'",
-            at: place)
-    }
-
-    /// - Parameter place: where the dot stands.
-    func type(
-        of field: FieldName, in owner: Part, at place: Int
-    ) throws(ExpressionFault) -> ExpressionType {
-        guard case .object(let fields) = owner.type else { return owner.type.element }
-        if let type = fields.type(of: field.unescaped ?? field.text) { return type }
-        throw fault("undefined field '\(field.text)'", at: place)
-    }
 }

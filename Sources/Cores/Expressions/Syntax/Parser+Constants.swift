@@ -24,7 +24,11 @@ extension Parser {
             for function in functions {
                 if let value = try? function.body(values, &meter) { return .literal(value) }
             }
-            if ["duration", "timestamp"].contains(name), case .string = values[0] {
+            // cel-go converts constants when it makes a program, and fails if it cannot.
+            let isConversion: Bool = ["bool", "double", "int", "uint"].contains(name)
+            if ["duration", "timestamp"].contains(name) || isConversion && checker != nil,
+                case .string = values[0]
+            {
                 throw fault("invalid \(name) argument", at: place)
             }
         }

@@ -30,10 +30,12 @@ extension Parser {
         let start = token.range.lowerBound
         let operand = try expression()
         try expect(")")
-        guard case .member(let map, let name, _) = operand.syntax else {
+        guard case .member(let map, let name, let isOptional) = operand.syntax,
+            !isOptional || checker == nil
+        else {
             throw fault("invalid argument to has() macro", at: start)
         }
-        return Part(syntax: .has(map, name), height: operand.height)
+        return try part(.has(map, name), of: [operand])
     }
 
     /// `cel.bind(name, value, result)`
@@ -60,6 +62,7 @@ extension Parser {
         let outer = scope
         defer { scope = outer }
         let slot = declare(name, as: operand)
+        try checker?.declare(slot, inside: operand)
         let result = try expression()
         try expect(")")
         return try part(
@@ -69,6 +72,7 @@ extension Parser {
 
     /// `list.all(name, condition)`, and the others.
     mutating func loop(_ kind: Loop.Kind, over range: Part) throws(ExpressionFault) -> Part {
+        let place: Int = token.range.lowerBound
         advance()
         let outer = scope
         defer { scope = outer }
@@ -79,6 +83,7 @@ extension Parser {
             second = declare(try variableName(), as: range)
             try expect(",")
         }
+        try checker?.declare(first, second, over: range)
         var parts = [try expression()]
         if ![.all, .exists, .existsOne, .filter, .sortBy].contains(kind), take(",") {
             parts.append(try expression())
@@ -91,6 +96,6 @@ extension Parser {
             loop.result = parts.last?.syntax
             if parts.count == 2 { loop.condition = parts[0].syntax }
         }
-        return try part(.loop(loop), of: [range] + parts)
+        return try part(.loop(loop), of: [range] + parts, at: place)
     }
 }

@@ -21,7 +21,7 @@ extension Parser {
                 try expect("]")
                 operand = try part(
                     .element(operand.syntax, index.syntax, isOptional: isOptional),
-                    of: [operand, index], type: isOptional ? .any : operand.type.element)
+                    of: [operand, index], at: place)
             } else {
                 return operand
             }
@@ -37,10 +37,8 @@ extension Parser {
         guard sees("("), !isOptional else {
             noteField(name, of: operand.syntax)
             let field = FieldName(name)
-            let type = try type(of: field, in: operand, at: place)
             return try part(
-                .member(operand.syntax, field, isOptional: isOptional), of: [operand],
-                type: isOptional ? .any : type)
+                .member(operand.syntax, field, isOptional: isOptional), of: [operand], at: place)
         }
         if let kind = Loop.Kind(macro: name) { return try loop(kind, over: operand) }
         if ["optMap", "optFlatMap"].contains(name) {
@@ -61,15 +59,15 @@ extension Parser {
     }
 
     private mutating func primary() throws(ExpressionFault) -> Part {
-        let start = token
-        switch start.kind {
+        let place: Int = token.range.lowerBound
+        switch token.kind {
         case .int(let size):
             guard let value = Int64(exactly: size) else { throw fault("invalid int literal") }
             advance()
-            return Part(syntax: .literal(.int(value)))
+            return .literal(.int(value), at: place)
         case .literal(let value):
             advance()
-            return Part(syntax: .literal(value))
+            return .literal(value, at: place)
         case .identifier(let name): return try named(name)
         case .symbol("("):
             advance()
@@ -92,20 +90,21 @@ extension Parser {
     }
 
     private mutating func named(_ name: String) throws(ExpressionFault) -> Part {
+        let place: Int = token.range.lowerBound
         switch name {
         case "true", "false":
             advance()
-            return Part(syntax: .literal(.bool(name == "true")))
+            return .literal(.bool(name == "true"), at: place)
         case "null":
             advance()
-            return Part(syntax: .literal(.null))
+            return .literal(.null, at: place)
         case "in": throw unexpected
         default: break
         }
         if let part = try message() { return part }
         if let slot = scope[name], !callsFunction(name) {
             advance()
-            return variable(slot)
+            return variable(slot, at: place)
         }
         if let part = try qualified() { return part }
         guard !FieldName.reserved.contains(name) else {
@@ -139,6 +138,7 @@ extension Parser {
 
     /// A function or a type, whose name may have dots; nil when there is none of that name.
     private mutating func qualified() throws(ExpressionFault) -> Part? {
+        let place: Int = token.range.lowerBound
         var name = ""
         var length = 0
         while case .identifier(let word) = token(ahead: length).kind {
@@ -151,7 +151,7 @@ extension Parser {
             }
             if ExpressionValue.typeNames.contains(name) {
                 for _ in 0..<length { advance() }
-                return Part(syntax: .literal(.type(name)))
+                return .literal(.type(name), at: place)
             }
             guard token(ahead: length).kind == .symbol("."), length < 4 else { return nil }
             name += "."
@@ -178,6 +178,7 @@ extension Parser {
         let place = token.range.lowerBound
         let given = try parts(until: ")")
         let arguments = (receiver.map { [$0] } ?? []) + given
+        var call: Part = try part(.call(name: name, [], []), of: arguments, at: start)
         let plainName = name.drop { $0 == "." }
         guard let overloads = Library.standard.functions[name] else {
             throw fault("undeclared reference to '\(plainName)' (in container '')", at: start)
@@ -191,8 +192,8 @@ extension Parser {
                     + "'\(receiver == nil ? "" : "dyn.")\(types)'", at: start
             ).asUnknown
         }
-        let syntax = try resolved(name, functions, arguments.map(\.syntax), at: place)
-        return try part(syntax, of: arguments)
+        call.syntax = try resolved(name, functions, arguments.map(\.syntax), at: place)
+        return call
     }
 
     /// Parts between commas up to a closing bracket, which is taken.
@@ -206,6 +207,7 @@ extension Parser {
 
     /// A comma may stand behind the last element.
     private mutating func list() throws(ExpressionFault) -> Part {
+        let place: Int = token.range.lowerBound
         advance()
         var parts: [Part] = []
         var items: [Syntax.Item] = []
@@ -217,10 +219,11 @@ extension Parser {
             guard take(",") else { break }
         }
         try expect("]")
-        return try part(.list(items).folded, of: parts)
+        return try part(.list(items), of: parts, at: place)
     }
 
     private mutating func map() throws(ExpressionFault) -> Part {
+        let place: Int = token.range.lowerBound
         advance()
         var parts: [Part] = []
         var entries: [Syntax.Entry] = []
@@ -235,6 +238,6 @@ extension Parser {
             guard take(",") else { break }
         }
         try expect("}")
-        return try part(.map(entries), of: parts)
+        return try part(.map(entries), of: parts, at: place)
     }
 }

@@ -22,7 +22,23 @@ extension Parser {
             guard take(",") else { break }
         }
         try expect("}")
-        return try part(.message(type, name: name, fields), of: parts, type: .message(name))
+        var message: Part = try part(.message(type, name: name, fields), of: parts)
+        message.type = ExpressionType(name)
+        return message
+    }
+
+    /// - Parameter place: where the name of the field stands.
+    private func check(
+        _ field: String, of message: MessageType, is value: Part, at place: Int
+    ) throws(ExpressionFault) {
+        guard let fields = message.fields else { return }
+        guard let wanted = fields[field] else {
+            throw fault("undefined field '\(field)'", at: place)
+        }
+        guard !wanted.isOpen, !value.type.isOpen, value.type != wanted else { return }
+        throw fault(
+            "expected type of field '\(field)' is '\(wanted)' but provided type is '\(value.type)'",
+            at: place)
     }
 
     /// Words with dots between them and a curly bracket behind, and how many tokens they are.

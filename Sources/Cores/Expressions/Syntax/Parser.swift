@@ -6,6 +6,12 @@ struct Parser {
         var syntax: Syntax
         var height = 1
         var type = ExpressionType.any
+        /// The byte of the source at which an error in this part is shown.
+        var place: Int
+
+        static func literal(_ value: ExpressionValue, at place: Int) -> Part {
+            Part(syntax: .literal(value), type: .of(literal: value), place: place)
+        }
     }
 
     let source: [UInt8]
@@ -21,8 +27,8 @@ struct Parser {
     private(set) var usedSlots: Set<Int> = []
     /// The fields of variables that were named, by the slots of these.
     private(set) var usedFields: [Int: Set<String>] = [:]
-    /// The types of variables by their slots; without any, types are not checked.
-    let types: [Int: ExpressionType]
+    /// Nil when no variable has a type, and types are not checked.
+    var checker: TypeChecker?
     let messages: [MessageType]
     /// The instructions of all patterns that are literals.
     var patternSize = 0
@@ -37,22 +43,19 @@ struct Parser {
         tokens = try Scanner.tokens(of: source)
         heights = Array(repeating: 1, count: variables.count)
         scope = [:]
-        var typesOfSlots: [Int: ExpressionType] = [:]
-        for (slot, name) in variables.enumerated() {
-            scope[name] = slot
-            typesOfSlots[slot] = types[name]
-        }
-        self.types = typesOfSlots
+        for (slot, name) in variables.enumerated() { scope[name] = slot }
+        if !types.isEmpty { checker = TypeChecker(source, variables: variables.map { types[$0] }) }
     }
 
     /// How many slots an evaluation needs.
     var slotCount: Int { heights.count }
 
     mutating func parse() throws(ExpressionFault) -> Part {
-        let part = try expression()
+        var part = try expression()
         guard token.kind == .end else {
             throw fault("Syntax error: extraneous input '\(text(of: token))' expecting <EOF>")
         }
+        part.type = try checker?.finish(part) ?? part.type
         return part
     }
 
@@ -88,12 +91,15 @@ struct Parser {
         ExpressionFault(message, at: offset ?? token.range.lowerBound, of: source)
     }
 
-    func part(
-        _ syntax: Syntax, of parts: [Part], type: ExpressionType = .any
+    /// - Parameter place: nil for the place of the first operand.
+    mutating func part(
+        _ syntax: Syntax, of parts: [Part], at place: Int? = nil
     ) throws(ExpressionFault) -> Part {
         let height = 1 + parts.reduce(0) { max($0, $1.height) }
         guard height <= ExpressionLimits.depthMax else { throw tooDeep }
-        return Part(syntax: syntax, height: height, type: type)
+        let place: Int = place ?? parts.first?.place ?? 0
+        let type: ExpressionType = try checker?.type(of: syntax, parts, at: place) ?? .any
+        return Part(syntax: syntax.folded, height: height, type: type, place: place)
     }
 
     private var tooDeep: ExpressionFault {
@@ -101,10 +107,11 @@ struct Parser {
     }
 
     /// The variable that a token names.
-    mutating func variable(_ slot: Int) -> Part {
+    mutating func variable(_ slot: Int, at place: Int) -> Part {
         usedSlots.insert(slot)
         return Part(
-            syntax: .variable(slot), height: heights[slot], type: types[slot] ?? .any)
+            syntax: .variable(slot), height: heights[slot],
+            type: checker?.type(ofSlot: slot) ?? .any, place: place)
     }
 
     mutating func noteField(_ name: String, of operand: Syntax) {
@@ -125,13 +132,14 @@ struct Parser {
         depth += 1
         defer { depth -= 1 }
         let condition = try disjunction()
+        let place: Int = token.range.lowerBound
         guard take("?") else { return condition }
         let then = try disjunction()
         try expect(":")
         let otherwise = try expression()
         return try part(
             .choice(condition.syntax, then: then.syntax, otherwise: otherwise.syntax),
-            of: [condition, then, otherwise])
+            of: [condition, then, otherwise], at: place)
     }
 
     private mutating func disjunction() throws(ExpressionFault) -> Part {
@@ -154,8 +162,7 @@ struct Parser {
             advance()
             let right = try operation(above: symbol.precedence)
             left = try part(
-                .binary(symbol, left.syntax, right.syntax), of: [left, right],
-                type: type(of: symbol, left, right, at: place))
+                .binary(symbol, left.syntax, right.syntax), of: [left, right], at: place)
         }
         return left
     }
@@ -174,10 +181,10 @@ struct Parser {
         // The sign belongs to the number, or the lowest one could not be written.
         if case .int(let size) = token(ahead: 1).kind {
             guard size <= Int64.min.magnitude else { throw fault("invalid int literal") }
+            let place: Int = token.range.lowerBound
             advance()
             advance()
-            return try members(
-                of: Part(syntax: .literal(.int(Int64(truncatingIfNeeded: 0 &- size)))))
+            return try members(of: .literal(.int(Int64(truncatingIfNeeded: 0 &- size)), at: place))
         }
         return try repeated("-", .negative)
     }
@@ -186,10 +193,11 @@ struct Parser {
     private mutating func repeated(
         _ symbol: String, _ meaning: UnaryOperator
     ) throws(ExpressionFault) -> Part {
+        let place: Int = token.range.lowerBound
         var count = 0
         while take(symbol) { count += 1 }
         let operand = try member()
         return count.isMultiple(of: 2)
-            ? operand : try part(.unary(meaning, operand.syntax), of: [operand])
+            ? operand : try part(.unary(meaning, operand.syntax), of: [operand], at: place)
     }
 }

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 
 /// A list of an expression: made by it, or an array of a document whose elements are read when
@@ -45,10 +46,14 @@ package struct ExpressionList: RandomAccessCollection, Sendable {
         return values
     }
 
-    /// Whether it would hold durations if it held anything.
-    var isOfDurations: Bool {
-        guard case .json(_, let schema?) = storage else { return false }
-        return schema.element?.form == .duration
+    /// The sum of no elements, in the type that they would have.
+    var emptySum: ExpressionValue {
+        guard case .json(_, let schema?) = storage else { return 0 }
+        return switch schema.element?.form {
+        case .duration: .duration(.zero)
+        case .number: .double(0)
+        default: .int(0)
+        }
     }
 
     /// As the schema says it.

@@ -58,6 +58,8 @@ package struct ExpressionMap: Sendable {
     package init() { storage = .entries(Entries()) }
 
     package init(_ members: JSONObject, schema: ExpressionSchema?) {
+        var members: JSONObject = members
+        for name in schema?.nullFields ?? [] where members[name] == nil { members[name] = .null }
         storage = .json(members, schema)
     }
 
@@ -77,11 +79,12 @@ package struct ExpressionMap: Sendable {
         }
     }
 
-    /// Whether `has()` finds a member. One of a document that is null counts as absent.
+    /// Whether `has()` finds a member. Null counts as absent only in the properties of a CRD.
     func has(_ name: String) -> Bool {
         switch storage {
         case .entries(let entries): entries.places[.string(name)] != nil
-        case .json(let members, _): members[name].map { !$0.isNull } ?? false
+        case .json(let members, let schema):
+            members[name].map { !$0.isNull || schema?.form != .object } ?? false
         }
     }
 
@@ -103,6 +106,17 @@ package struct ExpressionMap: Sendable {
         case .entries(let entries): entries.keys
         case .json(let members, _): members.names.map { .string($0) }
         }
+    }
+
+    /// Changes an entry of a map that is being made; false when the key is not there.
+    mutating func replace(_ key: ExpressionValue, _ value: ExpressionValue) -> Bool {
+        guard let key = Key(key), case .entries(var entries) = storage,
+            let place = entries.places[key]
+        else { return false }
+        storage = .entries(Entries())  // Gives up this reference, so that the write is in place.
+        entries.values[place] = value
+        storage = .entries(entries)
+        return true
     }
 
     /// Adds an entry to a map that is being made; false when the key is there already, or can be

@@ -30,7 +30,7 @@ package struct ExpressionMessage: Sendable {
     ) throws(ExpressionFault) {
         (typeName, self.type, self.fields) = (name, type, fields)
         for (field, declared) in type.fields ?? [:] {
-            guard case .string = declared, let value = fields[.string(field)],
+            guard declared == .string, let value = fields[.string(field)],
                 value.string == nil
             else { continue }
             throw ExpressionFault(
@@ -43,8 +43,7 @@ package struct ExpressionMessage: Sendable {
         if let value = fields[.string(name)] { return value }
         switch type.fields?[name] {
         case nil: throw .noKey(name)
-        case .string: return .string("")
-        case .some: return .null
+        case let declared?: return declared == .string ? .string("") : .null
         }
     }
 }

@@ -1,8 +1,9 @@
+package import APISchema
 import Base
 package import JSON
 
-/// What the schema of a custom resource says of a value, as far as it changes what an expression
-/// sees of it. It is made once for each definition.
+/// What a schema says of a value, as far as it changes what an expression sees of it. That of a
+/// custom resource is made once for each definition.
 package final class ExpressionSchema: Sendable {
     /// As what a JSON value is read.
     enum Form: Equatable, Sendable {
@@ -10,6 +11,8 @@ package final class ExpressionSchema: Sendable {
         case plain
         /// Also a number without a fraction is a double.
         case number
+        /// An object with declared properties, as opposed to a map.
+        case object
         /// Base64.
         case bytes
         case date, dateTime, duration
@@ -23,6 +26,20 @@ package final class ExpressionSchema: Sendable {
     private let members: [String: ExpressionSchema]
     private let additional: ExpressionSchema?
     package let element: ExpressionSchema?
+    private let builtIn: ObjectSchema?
+
+    /// The fields that an expression sees as null where the stored object lacks them.
+    var nullFields: [String] { builtIn.map(NullFields.of) ?? [] }
+
+    /// The schema of a built-in type. Those of its fields are made when they are selected.
+    package init?(builtIn schema: Schema) {
+        switch schema {
+        case .object(let type): (builtIn, element) = (type, nil)
+        case .list(let item, _): (builtIn, element) = (nil, ExpressionSchema(builtIn: item))
+        default: return nil
+        }
+        (form, members, additional) = (.plain, [:], nil)
+    }
 
     /// - Parameter schema: an `openAPIV3Schema`, or a part of one. Nil when an expression sees the
     ///   values as they are.
@@ -32,8 +49,9 @@ package final class ExpressionSchema: Sendable {
             members[name] = ExpressionSchema(member)
         }
         self.members = members
-        additional = schema["additionalProperties"].flatMap(ExpressionSchema.init)
-        element = schema["items"].flatMap(ExpressionSchema.init)
+        builtIn = nil
+        additional = schema["additionalProperties"].flatMap { ExpressionSchema($0) }
+        element = schema["items"].flatMap { ExpressionSchema($0) }
         form = Self.form(of: schema)
         guard form != .plain || !members.isEmpty || additional != nil || element != nil else {
             return nil
@@ -47,6 +65,7 @@ package final class ExpressionSchema: Sendable {
         case ("string", "date"): return .date
         case ("string", "date-time"): return .dateTime
         case ("string", "duration"): return .duration
+        case ("object", _) where schema["properties"] != nil: return .object
         case ("array", _): break
         default: return .plain
         }
@@ -59,5 +78,8 @@ package final class ExpressionSchema: Sendable {
         }
     }
 
-    package func member(_ name: String) -> ExpressionSchema? { members[name] ?? additional }
+    package func member(_ name: String) -> ExpressionSchema? {
+        guard let builtIn else { return members[name] ?? additional }
+        return builtIn.field(name).flatMap { ExpressionSchema(builtIn: $0.schema) }
+    }
 }

@@ -75,7 +75,7 @@ extension ExpressionValue {
             return try left.fields.isEqual(to: right.fields, &meter)
         case (.null, .null): return true
         case (.type(let left), .type(let right)): return left == right
-        case (.quantity(let left), .quantity(let right)): return left == right
+        case (.quantity(let left), .quantity(let right)): return left.nanos == right.nanos
         case (.ip(let left), .ip(let right)): return left == right
         case (.cidr(let left), .cidr(let right)): return left == right
         case (.url(let left), .url(let right)): return left == right

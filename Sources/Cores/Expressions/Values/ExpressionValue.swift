@@ -1,7 +1,5 @@
-package import APISchema
 package import Base
 package import JSON
-import Objects
 
 /// A value of an expression.
 package enum ExpressionValue: Sendable {
@@ -20,7 +18,7 @@ package enum ExpressionValue: Sendable {
     /// A type, by its name.
     case type(String)
     indirect case optional(ExpressionValue?)
-    case quantity(Quantity)
+    indirect case quantity(ExactQuantity)
     indirect case ip(IPAddress)
     indirect case cidr(IPRange)
     indirect case url(WebAddress)
@@ -52,8 +50,8 @@ package enum ExpressionValue: Sendable {
             case .bytes: Base64.decode(text).map { .bytes($0) }
             case .date: WallTime(rfc3339: text + "T00:00:00Z").map { .timestamp($0) }
             case .dateTime: WallTime(rfc3339: text).map { .timestamp($0) }
-            case .duration: (try? GoDuration.parse(text)).map { .duration($0) }
-            case .plain, .number, .set, .map: nil
+            case .duration: DurationFormat.parse(text).map { .duration($0) }
+            case .plain, .object, .number, .set, .map: nil
             }
         return typed ?? .string(text)
     }

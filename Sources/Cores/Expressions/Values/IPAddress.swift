@@ -56,7 +56,7 @@ package struct IPAddress: Hashable, Sendable, CustomStringConvertible {
                 groups += [UInt16(address.number >> 16), UInt16(address.number & 0xFFFF)]
                 continue
             }
-            guard (1...4).contains(part.utf8.count), part.first != "+",
+            guard (1...4).contains(part.utf8.count), part.first != "+", part.first != "-",
                 let group = UInt16(part, radix: 16)
             else { return nil }
             groups.append(group)

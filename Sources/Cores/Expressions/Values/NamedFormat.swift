@@ -22,10 +22,10 @@ package enum NamedFormat: String, CaseIterable, Sendable {
                     + "'-', '_' or '.', and must start and end with an alphanumeric character",
                 examples: ["MyValue", "my_value", "12345"], "(\(Self.name))?")
         case .uri: WebAddress.isValid(text) ? [] : [WebAddress.fault(of: text)]
-        case .uuid: Self.isUUID(text) ? [] : ["does not match the UUID format"]
-        case .byte: Base64.decode(text) == nil ? ["invalid base64"] : []
-        case .date: WallTime(rfc3339: text + "T00:00:00Z") == nil ? ["invalid date"] : []
-        case .datetime: WallTime(rfc3339: text) == nil ? ["invalid datetime"] : []
+        case .uuid: TextFormat.uuid.fits(text) ? [] : ["does not match the UUID format"]
+        case .byte: TextFormat.byte.fits(text) ? [] : ["invalid base64"]
+        case .date: TextFormat.date.fits(text) ? [] : ["invalid date"]
+        case .datetime: TextFormat.datetime.fits(text) ? [] : ["invalid datetime"]
         }
     }
 
@@ -120,12 +120,5 @@ package enum NamedFormat: String, CaseIterable, Sendable {
         let bytes = text.utf8
         guard let first = bytes.first, let last = bytes.last else { return false }
         return isOuter(first) && isOuter(last) && bytes.allSatisfy(isInner)
-    }
-
-    /// The dashes may be left out, all of them.
-    private static func isUUID(_ text: String) -> Bool {
-        let groups = text.utf8.split(separator: 45, omittingEmptySubsequences: false)
-        return [[32], [8, 4, 4, 4, 12]].contains(groups.map(\.count))
-            && groups.joined().allSatisfy { Scanner.hexDigit($0) != nil }
     }
 }

@@ -34,6 +34,8 @@ extension FuzzDecoder {
             guard let text = String(validating: bytes, as: UTF8.self),
                 let expression = try? Expression(text, variables: ["self", "oldSelf"])
             else { return .refused }
+            _ = try? Expression(
+                text, variables: ["self", "oldSelf"], types: ["self": .any, "oldSelf": .map(.any)])
             do throws(ExpressionFault) {
                 _ = try expression.evaluate(
                     ["self": document, "oldSelf": document], budget: 100_000)

@@ -1,3 +1,4 @@
+import APIServer
 import Base
 import Daemon
 import JSON
@@ -17,6 +18,8 @@ extension FuzzDecoder {
                 .write(.create(.events, ["reason": "Started"])), .write(.delete(pod, uid: "1")),
                 .write(.patch(pod, ["status": ["phase": "Running"]], subresource: "status")),
                 .token(token), .barrier, .acknowledge(generation: 2), .leave,
+                .review(KubeletAccess(.token("a.b.c"), subresource: "metrics")),
+                .review(KubeletAccess(.certificate(user: "u", groups: ["g"]), subresource: "log")),
                 .certify(WorkerRequest.PublicKeys(tlsPEM: "key", gossip: [1], serial: 1)),
             ]
             let others: [WorkerMessage] = [

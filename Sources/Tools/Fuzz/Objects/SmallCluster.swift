@@ -150,7 +150,7 @@ struct SmallCluster: Sendable {
 
     private mutating func perform(_ effect: ControlEffect) {
         switch effect {
-        case .write(let ticket, let write):
+        case .write(let ticket, let write, _):
             turns.append(.write(ticket, write, isKubelet: false))
         case .measure: turns.append(.control(.measured(measure())))
         case .sign(let ticket, _): turns.append(.control(.signed(ticket, .success("signed"))))

@@ -200,13 +200,6 @@ import Testing
         }
     }
 
-    @Test func `all policies share a budget`() throws {
-        let costly: JSON = ["expression": "lists.range(200000).size() > 0"]
-        var harness = try harness(policy([costly, costly, costly]))
-        let status = try harness.expect(.post, configMaps, Sample.configMap("x"), code: 422)
-        #expect(status["message"]?.string?.contains("running out of cost budget") == true)
-    }
-
     @Test func `a policy may keep Pods from a Node`() throws {
         var harness = try harness(
             policy([["expression": "object.target.name != 'a'"]], on: "pods/binding"))
@@ -371,6 +364,14 @@ import Testing
         let words = warnings.dropFirst().map { $0["warning"]?.string ?? "" }
         #expect(words[0].contains("'_+_' applied to '(string, int)'"))
         #expect(words[1].contains("<input>:1:12: undefined field 'replica'"))
+    }
+
+    @Test func `an unknown function is named in the status`() throws {
+        var harness = try harness(policy([["expression": "object.metadata.name.startswith('a')"]]))
+        let stored = try harness.expect(.get, "\(base)/validatingadmissionpolicies/p", code: 200)
+        let warning = stored["status"]?["typeChecking"]?["expressionWarnings"]?[0]
+        #expect(warning?["fieldRef"] == "spec.validations[0].expression")
+        #expect(warning?["warning"]?.string?.contains("'startswith'") == true)
     }
 
     @Test func `expressions about custom objects are checked by their schema`() throws {

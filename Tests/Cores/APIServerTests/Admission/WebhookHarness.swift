@@ -62,3 +62,35 @@ extension VerbsHarness {
             .post, "\(Hook.base)/\(kind)webhookconfigurations", configuration, code: 201)
     }
 }
+
+extension VerbsHarness {
+    /// Binds a policy of the kind `mutating` or `validating`.
+    mutating func enforce(
+        _ spec: JSON, on rule: JSON, kind: String = "validating", name: JSON = "p"
+    ) throws {
+        var spec = spec
+        spec["matchConstraints"] = ["resourceRules": [rule]]
+        var binding: JSON = ["policyName": name]
+        if kind == "validating" {
+            binding["validationActions"] = ["Deny"]
+        } else {
+            spec["reinvocationPolicy"] = "IfNeeded"
+        }
+        for (plural, spec) in [("policies", spec), ("policybindings", binding)] {
+            try expect(
+                .post, "\(Hook.base)/\(kind)admission\(plural)",
+                ["metadata": ["name": name], "spec": spec], code: 201)
+        }
+    }
+
+    mutating func require(_ expression: JSON, on rule: JSON) throws {
+        try enforce(["validations": [["expression": expression]]], on: rule)
+    }
+
+    mutating func mutate(by patch: String, on rule: JSON, name: JSON = "p") throws {
+        let mutation: JSON = [
+            "patchType": "JSONPatch", "jsonPatch": ["expression": .string("[JSONPatch{\(patch)}]")],
+        ]
+        try enforce(["mutations": [mutation]], on: rule, kind: "mutating", name: name)
+    }
+}

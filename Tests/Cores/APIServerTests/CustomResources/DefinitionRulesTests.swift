@@ -155,10 +155,12 @@ import Testing
         #expect(refused["message"]?.string?.hasSuffix("is invalid: " + row.fault) == true)
     }
 
-    /// Only where a schema names all fields of an object is it known that one is missing.
+    /// A rule sees only declared fields, even where unknown ones are preserved.
     @Test(arguments: [
         ("self.spec.z == 1", "undefined field 'z'"), ("has(self.list[0].b)", "undefined field 'b'"),
-        ("self.metadata.name == self.kind", nil), ("self.spec.a__dash__b == oldSelf.free.any", nil),
+        ("self.metadata.name == self.kind", nil), ("self.spec.a__dash__b == 1", nil),
+        ("oldSelf.free.any == 1", "undefined field 'any'"),
+        ("has(self.metadata.labels)", "undefined field 'labels'"),
         ("self.map.any.a == 1 && self.list.all(x, x.a == 1)", nil),
     ] as [(String, String?)])
     func aRuleNamesFieldsThatThereAre(_ rule: String, _ fault: String?) throws {

@@ -258,15 +258,4 @@ import Testing
         tab["status"] = ["replicas": 1]
         try harness.verbs.expect(.put, path, tab, code: 200)
     }
-
-    @Test func aRuleOfAnUnknownFunctionIsKeptAndSaysNothing() throws {
-        var harness = try Harness(
-            specSchema([
-                "x": [
-                    "type": "string",
-                    "x-kubernetes-validations": [["rule": "future.isGood(self) && self.isNice()"]],
-                ]
-            ]))
-        #expect(try harness.faults(of: ["x": "a"]) == [])
-    }
 }

@@ -1,12 +1,9 @@
 import APIResources
-import Expressions
 import JSON
 import Objects
 
 /// What the policies say together about one write.
 struct AdmissionVerdict {
-    /// The steps that the policies may still take.
-    var budget = ExpressionLimits.budget
     /// The first refusal; no other one is told.
     private(set) var refusal: (message: String, reason: StatusError.Reason)?
     private(set) var warnings: [String] = []

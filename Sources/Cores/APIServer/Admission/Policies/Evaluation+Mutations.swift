@@ -18,8 +18,6 @@ struct MutationRound {
         let reason: StatusError.Reason
     }
 
-    /// The steps that the policies may still take.
-    var budget = ExpressionLimits.budget
     /// Those that want to see what comes of the write after them.
     var reinvoked: [Entry] = []
     /// Whether there is anything for them to see.
@@ -85,29 +83,33 @@ extension Evaluation {
         let policy = entry.policy
         guard let version = policy.writes.version(of: request) else { return false }
         let definition = request.type
-        let shownType = request.isAboutResource ? version : definition
+        let shownType: ResourceDefinition = request.type(as: version)
         var values = self.values(of: try translated(request, to: version), as: version)
         values["params"] = entry.params.map { ExpressionValue($0) } ?? .null
+        let holds: Result<Bool, ExpressionFault> = try once(
+            PolicyTask(.conditions, entry.binding, entry.params, request),
+            in: AdmissionScope(values, variables: policy.variables, zones: configuration.zones),
+            policy.conditions.hold)
         do throws(ExpressionFault) {
-            var scope = AdmissionScope(values, variables: policy.variables)
-            scope.budget = round.budget
-            defer { round.budget = scope.budget }
-            guard try policy.conditions.hold(in: &scope) else { return false }
+            guard try holds.get() else { return false }
         } catch {
             round.add(error.message, of: policy, entry.binding)
             return false
         }
-        for mutation in policy.mutations {
+        for (index, mutation) in policy.mutations.enumerated() {
             let shown = try translated(request, to: version)
             guard let object = shown.shownObject(as: version) else { break }
-            values["object"] = ExpressionValue(object)
+            values["object"] = shown.value(of: object, as: version)
             // The variables are made anew from what the last mutation has left.
-            var scope = AdmissionScope(values, variables: policy.variables)
-            scope.budget = round.budget
-            defer { round.budget = scope.budget }
+            let result: Result<JSON, AdmissionMutation.Fault> = try once(
+                PolicyTask(.mutation(index), entry.binding, entry.params, request),
+                in: AdmissionScope(values, variables: policy.variables, zones: configuration.zones)
+            ) { scope throws(AdmissionMutation.Fault) in
+                try mutation.change(object, as: shownType, in: &scope)
+            }
             let changed: JSON
             do throws(AdmissionMutation.Fault) {
-                changed = try mutation.change(object, as: shownType, in: &scope)
+                changed = try result.get()
             } catch {
                 switch error {
                 case .failed(let words): round.add(words, of: policy, entry.binding)

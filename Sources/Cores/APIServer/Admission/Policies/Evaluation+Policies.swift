@@ -22,13 +22,13 @@ extension Evaluation {
 
     /// Lets the policies judge a write as it will be stored.
     mutating func judge(_ request: WebhookRequest) throws(StatusError) {
-        guard !request.target.isAboutPolicies else { return }
+        guard !request.target.isExemptFromPolicies else { return }
         var verdict = AdmissionVerdict()
         for policy in admissionPolicies.validators {
             guard let version = policy.writes.version(of: request),
                 selects(policy.writes, request)
             else { continue }
-            judge(try translated(request, to: version), as: version, by: policy, &verdict)
+            try judge(translated(request, to: version), as: version, by: policy, &verdict)
         }
         admissionWarnings += verdict.warnings
         auditAnnotations += verdict.annotations
@@ -43,7 +43,7 @@ extension Evaluation {
     private mutating func judge(
         _ request: WebhookRequest, as version: ResourceDefinition, by policy: AdmissionPolicy,
         _ verdict: inout AdmissionVerdict
-    ) {
+    ) throws(StatusError) {
         var values: [String: ExpressionValue]?
         for use in uses(of: policy, for: request) {
             switch use {
@@ -52,8 +52,14 @@ extension Evaluation {
                 var seen = values ?? self.values(of: request, as: version)
                 values = seen
                 seen["params"] = params.map { ExpressionValue($0) } ?? .null
-                let findings = policy.judge(seen, spending: &verdict.budget)
-                verdict.add(findings, of: policy, binding)
+                let task: PolicyTask = PolicyTask(.validations, binding, params, request)
+                var run: AdmissionPolicy.Run =
+                    progress(of: task) ?? policy.begin(seen, zones: configuration.zones)
+                while !run.isDone {
+                    let steps: Int = run.advance()
+                    try keep(run, of: task, steps: steps)
+                }
+                verdict.add(run.findings, of: policy, binding)
             }
         }
         verdict.close(policy)
@@ -96,14 +102,16 @@ extension Evaluation {
 
     /// Whether the conditions of a webhook are true of a write. Where they have no value, the write
     /// is refused, or the webhook is not asked.
-    func holds(
-        _ conditions: MatchConditions, of request: WebhookRequest, as version: ResourceDefinition
+    mutating func holdsConditions(
+        of webhook: Webhook, _ request: WebhookRequest, as version: ResourceDefinition
     ) throws(StatusError) -> Bool {
-        guard !conditions.isEmpty else { return true }
-        var scope = AdmissionScope(values(of: request, as: version))
-        scope.budget = AdmissionScope.conditionsBudget
+        guard !webhook.conditions.isEmpty else { return true }
+        let result: Result<Bool, ExpressionFault> = try once(
+            PolicyTask(conditionsOf: webhook, request),
+            in: AdmissionScope(values(of: request, as: version), zones: configuration.zones),
+            webhook.conditions.hold)
         do throws(ExpressionFault) {
-            return try conditions.hold(in: &scope)
+            return try result.get()
         } catch {
             throw .forbidden(request.target.resource, request.target.name ?? "", error.message)
         }
@@ -115,7 +123,7 @@ extension Evaluation {
         of request: WebhookRequest, as version: ResourceDefinition
     ) -> [String: ExpressionValue] {
         let target = request.target
-        var attributes = request.json(as: version, by: user, isDryRun: options.isDryRun)
+        var attributes = request.json(as: version, by: admissionUser, options)
         for name in ["object", "oldObject"] { attributes[name] = nil }
         let namespace =
             target.resource == .namespaces || target.namespace.isEmpty
@@ -125,12 +133,12 @@ extension Evaluation {
             subresource: target.subresource?.name ?? "", namespace: request.namespace,
             name: target.name ?? "")
         return [
-            "object": ExpressionValue(request.shownObject(as: version) ?? .null),
-            "oldObject": ExpressionValue(request.shownOld(as: version) ?? .null),
+            "object": request.value(of: request.shownObject(as: version), as: version),
+            "oldObject": request.value(of: request.shownOld(as: version), as: version),
             "request": ExpressionValue(attributes),
             "namespaceObject": ExpressionValue(namespace ?? .null),
             "authorizer": .access(
-                AccessQuestion(of: action) { [authorizer, user] question in
+                AccessQuestion(of: action) { [authorizer, user = admissionUser] question in
                     authorizer.decide(question, by: user)
                 }),
         ]
@@ -164,7 +172,7 @@ extension Evaluation {
             throw ConfigurationFault(
                 words: "no params found for policy binding with `Deny` parameterNotFoundAction")
         }
-        return found
+        return found.map(definition.schema.withNulls)
     }
 
     private mutating func params(
@@ -192,13 +200,22 @@ extension Evaluation {
     }
 }
 
+extension WebhookRequest {
+    /// The new or the old object as expressions see it, which is with the nulls that Go writes.
+    func value(of object: JSON?, as version: ResourceDefinition) -> ExpressionValue {
+        let schema: ObjectSchema = type(as: version).schema
+        return ExpressionValue(object ?? .null, schema: ExpressionSchema(builtIn: .object(schema)))
+    }
+}
+
 extension ResourceTarget {
-    /// Whether it is a policy itself; one that refused that could not be undone.
-    var isAboutPolicies: Bool {
+    /// Whether it is a policy itself, whose rejection could not be undone, or a review, without
+    /// which nobody might be authorized (`kubeapiserver/admission/exclusion`).
+    var isExemptFromPolicies: Bool {
         [
             .mutatingAdmissionPolicies, .mutatingAdmissionPolicyBindings,
             .validatingAdmissionPolicies, .validatingAdmissionPolicyBindings,
-        ].contains(resource)
+        ].contains(resource) || ReviewKind.all.contains { $0.definition === definition }
     }
 }
 
@@ -209,13 +226,8 @@ extension Authorizer {
             verb: asked.verb, group: asked.group, resource: asked.resource,
             subresource: asked.subresource, namespace: asked.namespace, name: asked.name)
         action.path = asked.path
-        let account = question.serviceAccount.map { account in
-            UserInfo(
-                name: "system:serviceaccount:\(account.namespace):\(account.name)",
-                groups: [
-                    "system:serviceaccounts", "system:serviceaccounts:\(account.namespace)",
-                    UserInfo.authenticated,
-                ])
+        let account: UserInfo? = question.serviceAccount.map {
+            .serviceAccount($0.name, in: $0.namespace)
         }
         let decision = decide(action, for: account ?? user)
         return AccessDecision(isAllowed: decision.isAllowed, reason: decision.reason)

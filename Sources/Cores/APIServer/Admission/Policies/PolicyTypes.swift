@@ -23,10 +23,12 @@ enum PolicyTypes {
         of spec: JSON, among definitions: [ResourceDefinition]
     ) -> [JSON] {
         let kinds = kinds(of: spec, among: definitions)
-        guard !kinds.isEmpty else { return [] }
         let names = AdmissionExpression.Names(
             hasParams: spec["paramKind"] != nil, hasVariables: true)
-        var warnings: [JSON] = []
+        // Kubernetes rejects these, and a GitOps tool does not show the warning of an apply.
+        var warnings: [JSON] = AdmissionPolicy(["spec": spec], bindings: []).unknownParts.map {
+            ["fieldRef": .string($0.field), "warning": .string($0.fault.message)]
+        }
         for (index, validation) in spec.list("validations").enumerated() {
             for field in ["expression", "messageExpression"] {
                 let source = validation.text(field)

@@ -1,5 +1,7 @@
 import APIResources
+import APISchema
 import Base
+import Expressions
 import JSON
 import Objects
 import Store
@@ -60,7 +62,7 @@ extension Evaluation {
     ) -> (policies: [AdmissionPolicy], webhooks: [Webhook]) {
         let target = request.target
         return (
-            target.isAboutPolicies
+            target.isExemptFromPolicies
                 ? [] : admissionPolicies.mutators.filter { $0.writes.version(of: request) != nil },
             target.isAboutAdmission
                 ? [] : (webhooks?.mutators ?? []).filter { $0.writes.version(of: request) != nil }
@@ -102,10 +104,10 @@ extension Evaluation {
             return false
         }
         let definition = request.type
-        let shown = request.isAboutResource ? version : definition
+        let shown: ResourceDefinition = request.type(as: version)
         var changed = try converted(document, from: definition, to: shown)
         do throws(PatchError) {
-            changed = try patch.apply(to: changed)
+            changed = try patch.apply(to: shown.schema.withNulls(changed))
         } catch {
             throw .internalFault(error.message)
         }
@@ -179,6 +181,7 @@ extension Evaluation {
                     "admission webhook \"\(webhook.name)\" attempted to modify the object, which "
                         + "is not supported for this operation")
             } catch {
+                guard inquiry?.isPaused != true else { throw error }
                 refusal = refusal ?? error
             }
         }
@@ -194,14 +197,23 @@ extension Evaluation {
     ) throws(StatusError) -> WebhookResponse? {
         guard selects(webhook.writes, request) else { return nil }
         let request = try translated(request, to: version)
-        guard try holds(webhook.conditions, of: request, as: version)
-        else { return nil }
+        guard try holdsConditions(of: webhook, request, as: version) else { return nil }
         if options.isDryRun, webhook.hasSideEffects {
             throw StatusError(
                 .badRequest, "admission webhook \"\(webhook.name)\" does not support dry run")
         }
-        let json = request.json(as: version, by: user, isDryRun: options.isDryRun)
-        guard let (uid, answer) = try answer(of: webhook, to: json) else { return nil }
+        var json: JSON = request.json(as: version, by: admissionUser, options)
+        for name in ["object", "oldObject"] {
+            json[name] = json[name].map(request.type(as: version).schema.withNulls)
+        }
+        // An admitted Pod needs its token to start. If that waited for a webhook that is down, no
+        // Pod could fail over or return after a power cut, not even the webhook's own.
+        let isPodToken: Bool = isRestrictedToNode && request.target.subresource?.name == "token"
+        let timeout: Span? = isPodToken ? Self.podTokenTimeout : nil
+        guard let (uid, answer) = try answer(of: webhook, to: json, within: timeout) else {
+            return nil
+        }
+        if isPodToken, case .failed = answer { return nil }
         let response: WebhookResponse
         do throws(WebhookFault) {
             response = try WebhookResponse(answer, to: uid, of: webhook)
@@ -215,9 +227,12 @@ extension Evaluation {
         return response
     }
 
+    /// Well below the time for which a worker waits for its server.
+    private static let podTokenTimeout: Span = .seconds(2)
+
     /// The answer with the UID that it should have; nil when the webhook must be asked first.
     private mutating func answer(
-        of webhook: Webhook, to request: JSON
+        of webhook: Webhook, to request: JSON, within timeout: Span?
     ) throws(StatusError) -> (uid: String, answer: WebhookAnswer)? {
         let question = WebhookAnswers.Question(webhook: webhook.id, request: request.bytes)
         if let known = inquiry?.answers.answer(to: question) { return known }
@@ -234,8 +249,10 @@ extension Evaluation {
             "kind": "AdmissionReview",
             "apiVersion": .string("admission.k8s.io/\(webhook.reviewVersion)"), "request": asked,
         ]
-        try inquiry?.ask(
-            WebhookCall(uid, to: webhook.server, at: address, body: review.bytes))
+        var call: WebhookCall = WebhookCall(
+            uid, to: webhook.server, at: address, body: review.bytes)
+        if let timeout { call.timeout = min(call.timeout, timeout) }
+        try inquiry?.ask(call)
         return nil
     }
 
@@ -286,7 +303,9 @@ extension Evaluation {
     private func namespaceLabels(of request: WebhookRequest) -> [String: String]? {
         guard !request.namespace.isEmpty else { return nil }
         // One that is written says itself what labels it has.
-        let own = request.target.resource == .namespaces ? request.object : JSON?.none
+        let target: ResourceTarget = request.target
+        let own: JSON? =
+            target.resource == .namespaces && target.subresource == nil ? request.object : .none
         let namespace = own ?? stored(.namespaces, name: request.namespace)?.json
         return ObjectMeta(namespace?["metadata"] ?? [:]).labels
     }

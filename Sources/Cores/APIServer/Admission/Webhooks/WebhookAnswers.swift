@@ -20,6 +20,7 @@ package struct WebhookAnswers: Sendable {
     /// Where each evaluation begins to draw.
     let random: Random
     let wall: WallTime
+    var policies: PolicyProgress = PolicyProgress()
     private var uids: Random
     private var answers: [Question: (uid: String, answer: WebhookAnswer)] = [:]
     private var converted: [WantedText: Result<[UInt8], StatusError>] = [:]

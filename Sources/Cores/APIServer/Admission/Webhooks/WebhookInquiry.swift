@@ -9,6 +9,8 @@ struct WebhookInquiry: Sendable {
     private(set) var answers: WebhookAnswers
     private var calls: [WebhookCall] = []
     private var conversions: [ConversionQuestion] = []
+    /// Whether policies have run for so long that other work must come first.
+    private(set) var isPaused: Bool = false
 
     /// Asked at a time; a deletion of many objects has a question about each.
     private static let callsMax = 32
@@ -18,7 +20,16 @@ struct WebhookInquiry: Sendable {
     init(_ answers: WebhookAnswers) { self.answers = answers }
 
     /// Whether somebody must be asked before the evaluation can come to anything.
-    var isOpen: Bool { !calls.isEmpty || !conversions.isEmpty }
+    var isOpen: Bool { !calls.isEmpty || !conversions.isEmpty || isPaused }
+
+    mutating func keep(_ state: any Sendable, of task: PolicyTask) {
+        answers.policies.keep(state, of: task)
+    }
+
+    mutating func pause() throws(StatusError) {
+        isPaused = true
+        throw Self.unanswered
+    }
 
     mutating func expect(_ question: WebhookAnswers.Question) -> String {
         answers.expect(question)

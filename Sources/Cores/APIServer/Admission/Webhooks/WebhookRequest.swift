@@ -1,4 +1,5 @@
 import APIResources
+import APISchema
 import JSON
 import Objects
 
@@ -75,6 +76,11 @@ struct WebhookRequest: Sendable {
         isAboutResource ? target.definition : target.subresource?.documents ?? target.definition
     }
 
+    /// The type of ``object`` for a policy or webhook that has asked for this version.
+    func type(as version: ResourceDefinition) -> ResourceDefinition {
+        isAboutResource ? version : type
+    }
+
     /// Whether the documents are those of the resource itself, and not a Scale or options.
     var isAboutResource: Bool {
         target.subresource.map { $0.kind == target.resource.kind } ?? true
@@ -102,7 +108,7 @@ struct WebhookRequest: Sendable {
 
     /// The request in the words of the API, without its UID.
     func json(
-        as definition: ResourceDefinition, by user: UserInfo, isDryRun: Bool
+        as definition: ResourceDefinition, by user: UserInfo, _ options: WriteOptions
     ) -> JSON {
         var json: JSON = ["kind": kind(in: definition), "resource": Self.name(definition.resource)]
         let subresource = target.subresource.map { JSON.string($0.name) }
@@ -110,22 +116,25 @@ struct WebhookRequest: Sendable {
         json["requestKind"] = kind(in: target.definition)
         json["requestResource"] = Self.name(target.resource)
         json["requestSubResource"] = subresource
-        if let name = target.name, !name.isEmpty { json["name"] = .string(name) }
+        if let name = target.name, !name.isEmpty, !target.isOfCollection {
+            json["name"] = .string(name)
+        }
         if !namespace.isEmpty { json["namespace"] = .string(namespace) }
         json["operation"] = .string(operation.rawValue)
         json["userInfo"] = user.json
         json["object"] = shownObject(as: definition) ?? .null
         json["oldObject"] = shownOld(as: definition) ?? .null
-        json["dryRun"] = .bool(isDryRun)
-        json["options"] = options(isDryRun: isDryRun)
+        json["dryRun"] = .bool(options.isDryRun)
+        json["options"] = self.json(of: options)
         return json
     }
 
-    private func options(isDryRun: Bool) -> JSON {
+    private func json(of options: WriteOptions) -> JSON {
         guard let kind = operation.options else { return .null }
-        var options: JSON = ["kind": kind, "apiVersion": "meta.k8s.io/v1"]
-        if isDryRun { options["dryRun"] = ["All"] }
-        return options
+        var json: JSON = ["kind": kind, "apiVersion": "meta.k8s.io/v1"]
+        for (name, value) in options.stated.members { json[name] = value }
+        if options.isDryRun { json["dryRun"] = ["All"] }
+        return json
     }
 
     private func kind(in definition: ResourceDefinition) -> JSON {
