@@ -28,10 +28,12 @@ struct FenceTrack: Sendable {
     var watchdog: WatchdogTrack = WatchdogTrack()
     /// What is added to every lease because this daemon is about to restart.
     private var grace = Span.zero
-    /// The ends that the guard has from an earlier daemon, until it is told others.
-    var inherited: [String: Instant] = [:]
+    /// The guard's orders for the Pods of an earlier daemon, until this one has adopted them.
+    var inherited: [GuardedPod] = []
     /// Pods of which the leader waits to hear that they are fenced (``Mobility/pending``).
     private(set) var unconfirmed: Set<String> = []
+    /// Running Pods that become ``unconfirmed`` with the next good lease.
+    private var postponed: [String: Fence] = [:]
     /// From when to when a Pod last had no lease, for those that have one again.
     private var lapses: [String: ClosedRange<Instant>] = [:]
 
@@ -52,6 +54,7 @@ struct FenceTrack: Sendable {
                 end: contact.map { fencing.end(after: $0, toleration: toleration + grace) })
         }
         unconfirmed.remove(pod.uid)
+        postponed[pod.uid] = nil
         isWatchdogStale = true
         if pod.mobility == .pending {
             unconfirmed.insert(pod.uid)
@@ -62,7 +65,21 @@ struct FenceTrack: Sendable {
         isStale = true
     }
 
+    /// A Pod that this daemon knows has changed. When the only voter returns, a node can hear that
+    /// it shall fence a Pod before its lease is renewed, and that must not stop the Pod.
+    mutating func noteChange(_ pod: Pod, cgroup: String?, at now: Instant) {
+        let wasFenced: Bool = fences[pod.uid] != nil
+        note(pod, cgroup: cgroup)
+        guard !wasFenced, !hasGoodLease(at: now), unconfirmed.remove(pod.uid) != nil else { return }
+        postponed[pod.uid] = fences.removeValue(forKey: pod.uid)
+    }
+
+    private func hasGoodLease(at now: Instant) -> Bool {
+        contact.map { now - min($0, now) < fencing.lease / 2 } ?? false
+    }
+
     mutating func forget(_ uid: String) {
+        postponed[uid] = nil
         lapses[uid] = nil
         isWatchdogStale = true
         unconfirmed.remove(uid)
@@ -91,8 +108,8 @@ struct FenceTrack: Sendable {
         guardProblem = result.problem
         guard let orders = result.orders else { return }
         noteLapses(at: now)
-        for (uid, end) in inherited where end <= now { lapses[uid] = end...now }
-        inherited = [:]
+        for order in inherited where order.end <= now { lapses[order.uid] = order.end...now }
+        inherited = []
         guarded = Dictionary(orders.map { ($0.uid, $0.end) }, uniquingKeysWith: min)
     }
 
@@ -112,8 +129,8 @@ struct FenceTrack: Sendable {
 
     /// The Pod's current or recent time without a lease, in which the guard may have killed it.
     func lapse(of uid: String, at now: Instant) -> ClosedRange<Instant>? {
-        for case let end? in [inherited[uid], end(of: uid)] where end <= now {
-            return end...now
+        for case let at? in [inherited.first { $0.uid == uid }?.end, end(of: uid)] where at <= now {
+            return at...now
         }
         return lapses[uid].flatMap { now - $0.upperBound < Self.lapseMemory ? $0 : nil }
     }
@@ -146,7 +163,9 @@ struct FenceTrack: Sendable {
         if let contact, new >= contact, new - contact < fencing.lease / Self.renewalsPerLease {
             return false
         }
-        guard fences.isEmpty, !fencing.hasWatchdog else { return true }
+        guard fences.isEmpty, postponed.isEmpty, inherited.isEmpty, !fencing.hasWatchdog else {
+            return true
+        }
         contact = new
         return false
     }
@@ -154,12 +173,30 @@ struct FenceTrack: Sendable {
     mutating func renew(from new: Instant, at now: Instant) {
         noteLapses(at: now)
         contact = new
+        for (uid, fence) in postponed where hasGoodLease(at: now) {
+            (fences[uid], postponed[uid]) = (fence, nil)
+            unconfirmed.insert(uid)
+        }
         fences = fences.mapValues { fence in
             var fence = fence
             fence.end = fencing.end(after: new, toleration: fence.toleration + grace)
             return fence
         }
         (isStale, isWatchdogStale) = (true, true)
+    }
+
+    /// ``inherited`` with longer leases for those of the Pods that have not lost theirs; nil if
+    /// none gains.
+    func renewedOrders(for pods: [Pod], at now: Instant) -> [GuardedPod]? {
+        guard let contact, contact < .distantFuture else { return nil }
+        var orders: [GuardedPod] = inherited
+        for (index, order) in inherited.enumerated() where order.end > now {
+            guard let wait = pods.first(where: { $0.uid == order.uid })?.fencedAfter else {
+                continue
+            }
+            orders[index].end = max(order.end, fencing.end(after: contact, toleration: wait))
+        }
+        return orders == inherited ? nil : orders
     }
 
     /// What the watchdog must guard from now on.

@@ -93,6 +93,8 @@ package struct MachineFacts: Sendable, Equatable {
     package var swapBytes: Int64 = 0
     /// What is set aside of ``memoryBytes``, for each size that the kernel knows.
     package var hugePages: [HugePages] = []
+    /// Each CPU's `thermal_throttle`, whose counters tell a container what others compute.
+    package var thermalThrottlePaths: [String] = []
     package var runtime = RuntimeFeatures()
     /// Its own resolv.conf and hosts file now; nil leaves what the configuration says.
     package var resolver: DNSConfiguration?

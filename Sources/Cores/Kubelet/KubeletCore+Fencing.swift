@@ -8,6 +8,11 @@ extension KubeletCore {
         _ contact: Instant, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) {
         changeLeases(now, &out) { $0.renew(from: contact, at: now) }
+        // A new daemon's runtime may take longer than a lease to list the containers.
+        guard !hasAdoptedPods,
+            let orders = fences.renewedOrders(for: waitingPods.values.map(Pod.init), at: now)
+        else { return }
+        out.append(.guardPods(orders))
     }
 
     /// Why fenced Pods cannot start, and may be stopped although the node has its lease.
@@ -59,6 +64,10 @@ extension KubeletCore {
     mutating func onPodsGuarded(
         _ result: GuardResult, _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) {
+        guard hasAdoptedPods else {
+            fences.inherited = result.orders ?? fences.inherited
+            return
+        }
         changeLeases(now, &out) { $0.onGuarded(result, at: now) }
         guard result.problem == nil else { return }
         // These writes let the leader rely on the guard, so they follow its orders. One that fails

@@ -40,7 +40,7 @@ extension KubeletCore {
         if pods[pod.uid] == nil {
             admit(pod, [], [], isStatic: false, now, &out)
         } else {
-            fences.note(pod, cgroup: pods[pod.uid]?.cgroup)
+            fences.noteChange(pod, cgroup: pods[pod.uid]?.cgroup, at: now)
             withPod(pod.uid, now, &out) { $0.noteFresh(pod, &$1) }
         }
     }
@@ -129,16 +129,9 @@ extension KubeletCore {
 
     // MARK: One Pod's turn
 
-    /// Lets a Pod act, carries out what it asks for, and reports how it is.
-    mutating func withPod(
-        _ uid: String, _ now: Instant, _ out: inout Outbox<KubeletEffect>,
-        _ body: (inout PodLifecycle, inout PodTurn) -> Void
-    ) {
-        // Taken out of the dictionary, so that it is changed in place.
-        guard var pod = pods.removeValue(forKey: uid) else { return }
-        relist.agreed = nil
-        relist.endQuiet(listingBy: now + limits.relistPeriod)
-        rotation.running = nil
+    private mutating func beginTurn(
+        of pod: PodLifecycle, _ uid: String, _ now: Instant
+    ) -> PodTurn {
         var turn = PodTurn(
             configuration: configuration,
             machine: node.machine
@@ -146,6 +139,7 @@ extension KubeletCore {
             sources: sources, lease: fences.lease(of: uid, at: now), at: now, wall: wall)
         turn.lapse = fences.lapse(of: uid, at: now)
         turn.isNetworkReady = node.runtimeMessage.isEmpty
+        turn.isRuntimeReady = node.isRuntimeReady
         turn.node = node.document
         turn.heldVolumes = heldVolumes(besides: pod)
         turn.hasRoom = makingRoom[uid] == nil
@@ -156,8 +150,24 @@ extension KubeletCore {
         turn.imageAccess = imageAccess
         turn.usage = usage.newest?.pods[uid] ?? [:]
         turn.csi = csi.supplies[uid] ?? CSISupply()
+        return turn
+    }
+
+    /// Lets a Pod act, carries out what it asks for, and reports how it is.
+    mutating func withPod(
+        _ uid: String, _ now: Instant, _ out: inout Outbox<KubeletEffect>,
+        _ body: (inout PodLifecycle, inout PodTurn) -> Void
+    ) {
+        // Taken out of the dictionary, so that it is changed in place.
+        guard var pod = pods.removeValue(forKey: uid) else { return }
+        relist.agreed = nil
+        relist.endQuiet(listingBy: now + limits.relistPeriod)
+        rotation.running = nil
+        var turn: PodTurn = beginTurn(of: pod, uid, now)
         let (stage, needs) = (pod.stage, pod.needs)
+        let running: Int = pod.containers.count(where: \.isRunning)
         body(&pod, &turn)
+        if pod.containers.count(where: \.isRunning) > running { rotation.onContainerStarted() }
         devices = turn.devices
         if pod.stage == .finished || pod.stage == .removed { devices.release(uid) }
         if !pod.needs.csiVolumes.isEmpty || csi.concerns(uid) {

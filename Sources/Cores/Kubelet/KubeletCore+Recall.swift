@@ -19,28 +19,54 @@ struct RecalledPods: Sendable {
 extension Pod {
     /// Whether it ran, and a partition would leave it running.
     package var isRecallable: Bool {
-        phase == "Running" && restartPolicy == "Always" && !isBeingDeleted && fencedAfter == nil
-            && mirroredUID == nil
+        phase == "Running" && restartPolicy == "Always" && outlivesPartition
+    }
+
+    private var outlivesPartition: Bool {
+        !isFinished && !isBeingDeleted && fencedAfter == nil && mirroredUID == nil
+    }
+
+    /// Whether the kubelet can take over these containers of the Pod's without ending one.
+    fileprivate func describes(_ states: [ContainerState]) -> Bool {
+        let specs: [Container] = initContainers + containers + ephemeralContainers
+        return outlivesPartition
+            && states.filter { $0.phase == .running }.allSatisfy { state in
+                specs.first { $0.name == state.name }.map { PodLabels.hash(of: $0) }
+                    == state.annotations[PodLabels.containerHash]
+            }
     }
 }
 
 extension KubeletCore {
-    /// What the node remembers may be outdated. So it ends and changes nothing that runs, and
-    /// starts no Pod whose sandbox it has removed.
+    /// Whether Pods of the API have outlived an earlier daemon, and this one does not know them.
+    package var hasUnadoptedPods: Bool {
+        !knowsPods
+            && (relist.last?.sandboxes ?? []).contains {
+                $0.isReady && $0.annotations[PodLabels.configurationSource] == "api"
+            }
+    }
+
+    /// What the node remembers may be outdated. So it leaves alone a Pod that runs in another
+    /// version, and starts no Pod whose sandbox it has removed.
     mutating func admitRecalled(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         guard !recalled.waiting.isEmpty, !knowsPods, let state = relist.last else { return }
         defer { recalled.waiting = [] }
-        for pod in recalled.waiting where pod.isRecallable && pods[pod.uid] == nil {
+        for pod in recalled.waiting where pods[pod.uid] == nil {
             let sandboxes: [SandboxState] = state.sandboxes.filter { $0.podUID == pod.uid }
-            guard !sandboxes.isEmpty, !sandboxes.contains(where: \.isReady) else { continue }
+            let containers: [ContainerState] = state.containers.filter {
+                $0.labels[PodLabels.podUID] == pod.uid
+            }
+            guard !sandboxes.isEmpty,
+                sandboxes.contains(where: \.isReady)
+                    ? pod.restartPolicy != "Never" && pod.describes(containers) : pod.isRecallable
+            else { continue }
             uids[pod.key] = pod.uid
             if !pod.usesHostNetwork {
                 recalled.addresses[pod.uid] = pod.podIP.flatMap(IPv4Address.init)
             }
             out.append(.mark("pod recalled"))
             admit(
-                pod.withContainers(atMost: limits.podPartsMax), sandboxes,
-                state.containers.filter { $0.labels[PodLabels.podUID] == pod.uid },
+                pod.withContainers(atMost: limits.podPartsMax), sandboxes, containers,
                 isStatic: false, now, &out)
         }
     }

@@ -87,9 +87,14 @@ extension KubeletCore {
         if onImageAccess(ticket, result, &out) || onWarmImage(ticket, result, now, &out) { return }
         if node.onFinished(ticket, result, now: now) || onUsage(ticket, result, now, &out)
             || onImages(ticket, result, now, &out)
-            || reclaimer.onFinished(ticket, result, now: now) || rotation.onFinished(ticket)
+            || reclaimer.onFinished(ticket, result, now: now)
         {
             return
+        }
+        if rotation.onFinished(ticket) {
+            guard case .failure(let error) = result else { return }
+            let message: String = "Failed to rotate a container log: \(error.message)"
+            return recordOnNode("LogRotationFailed", message, isWarning: true, now)
         }
         if tiers.onFinished(ticket, result, limits, now: now) {
             guard case .failure(let error) = result else { return }

@@ -123,12 +123,18 @@ package struct KubeletCore: Sendable {
         case .contact(let contact):
             // It comes several times a second, and mostly concerns nobody.
             let isAwaited: Bool = csi.onContact(contact, configuration.fencing, at: now)
+            // A status that could not be written without a quorum does not wait for its back-off.
+            let unreported: [String] =
+                fences.mayExtend(at: now) ? [] : order.filter { pods[$0]?.report.retry.at != nil }
             if fences.isRenewal(contact) {
                 onRenewal(contact, now, &out)
-            } else if !isAwaited {
+            } else if !isAwaited, unreported.isEmpty {
                 return
             }
-        case .guardInherited(let ends): fences.inherited = ends
+            for uid in unreported {
+                withPod(uid, now, &out) { pod, _ in pod.report.retry.noteSuccess() }
+            }
+        case .guardInherited(let orders): fences.inherited = orders
         case .podsGuarded(let result): onPodsGuarded(result, now, &out)
         case .mountsGuarded(let problem): changeLeases(now, &out) { $0.watchdogProblem = problem }
         case .stopping: onStopping(now, &out)

@@ -22,8 +22,8 @@ package enum KubeletInput: Sendable {
     /// about its Pods before. Fenced Pods run for a while from then on; before the first of a run,
     /// none is started.
     case contact(Instant)
-    /// When the guard ends which Pods, by UID, as an earlier daemon has told it; at the start.
-    case guardInherited([String: Instant])
+    /// When the guard ends which Pods, as an earlier daemon has told it; at the start.
+    case guardInherited([GuardedPod])
     /// The result of ``KubeletEffect/guardPods(_:)``.
     case podsGuarded(GuardResult)
     /// The result of ``KubeletEffect/guardMounts(_:)``.

@@ -16,6 +16,9 @@ struct LogRotation: Sendable {
 
     func isDue(_ now: Instant) -> Bool { ticket == nil && nextAt.map { $0 <= now } ?? true }
 
+    /// A container may flood its log from its first moment.
+    mutating func onContainerStarted() { nextAt = nil }
+
     /// - Parameter running: the logs of all containers that run.
     mutating func advance(
         _ now: Instant, _ running: [RunningLog], _ tickets: inout TicketCounter,

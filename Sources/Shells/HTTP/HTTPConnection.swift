@@ -21,7 +21,8 @@ final class HTTPConnection {
     var identity: ConnectionIdentity {
         if let known {
             // A connection can outlive the certificate that it was opened with.
-            guard case .certificate(let subject) = known, subject.expiry < WallTime.now.seconds
+            guard case .certificate(let subject) = known, subject.expiry < WallTime.now.seconds,
+                trust?.ignoresDates(of: subject) != true
             else { return known }
             self.known = .refused
             return .refused

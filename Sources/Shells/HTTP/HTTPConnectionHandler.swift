@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP1
+import OutboundHTTP
 
 /// One connection of HTTP/1.1: takes its requests one after the other and writes their answers.
 ///
@@ -173,6 +174,7 @@ extension HTTPConnectionHandler: HTTPAnswerWriter {
 
     func begin(_ head: HTTPAnswerHead, isChunked: Bool) {
         self.isChunked = isChunked
+        context?.channel.keepAlive()
         var output = ByteBuffer()
         if isChunked {
             output.write(head, ending: isLast ? Self.lastChunkedEnding : Self.chunkedEnding)
@@ -187,7 +189,10 @@ extension HTTPConnectionHandler: HTTPAnswerWriter {
         send(isChunked ? piece.chunk : piece.body, promise: promise)
     }
 
-    func end() { finish(with: isChunked ? ByteBuffer(staticString: "0\r\n\r\n") : ByteBuffer()) }
+    func end() {
+        let ending: ByteBuffer = isChunked ? ByteBuffer(staticString: "0\r\n\r\n") : ByteBuffer()
+        finish(with: ending, isStreamed: true)
+    }
 
     private func send(_ bytes: ByteBuffer, promise: EventLoopPromise<Void>? = nil) {
         guard let context else {
@@ -198,14 +203,21 @@ extension HTTPConnectionHandler: HTTPAnswerWriter {
     }
 
     /// The answer ends with these bytes.
-    private func finish(with bytes: ByteBuffer, promise: EventLoopPromise<Void>? = nil) {
+    private func finish(
+        with bytes: ByteBuffer, isStreamed: Bool = false, promise: EventLoopPromise<Void>? = nil
+    ) {
         guard let context, state != .over else {
             promise?.fail(ChannelError.ioOnClosedChannel)
             return
         }
         isChunked = false
         collector.exchangeDidEnd()
-        collector.expectRequest()
+        if isLast, isStreamed {
+            state = .over
+            send(bytes)
+            return context.channel.finishOutput(.forClient)
+        }
+        collector.expectRequest(afterDelivery: isStreamed)
         guard !isLast else {
             state = .over
             let channel = context.channel
@@ -224,6 +236,8 @@ extension HTTPConnectionHandler: HTTPAnswerWriter {
         state = .over
         collector.stop()
         collector.exchangeDidEnd()
+        context.channel.keepAlive()
+        context.channel.limitUnsentBytes()
         do {
             try configure(context.channel)
         } catch {

@@ -26,6 +26,13 @@ package enum HTTPDate {
         return "\(date) \(time.joined(separator: ":")) GMT"
     }
 
+    /// Reads what ``text(at:)`` writes.
+    package static func time(of text: String) -> WallTime? {
+        let parts: [String] = text.splitBytes(separator: " ").map { String($0) }
+        guard parts.count == 6, let month = months.firstIndex(of: parts[2]) else { return nil }
+        return WallTime(rfc3339: "\(parts[3])-\(padded(Int64(month + 1)))-\(parts[1])T\(parts[4])Z")
+    }
+
     private static func padded(_ number: Int64) -> String {
         number < 10 ? "0\(number)" : "\(number)"
     }

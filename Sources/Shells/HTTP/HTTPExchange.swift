@@ -197,6 +197,14 @@ package final class HTTPExchange: Sendable {
         channel.eventLoop.execute { [self] in send(StreamPiece(bytes)) }
     }
 
+    /// The same without that limit, for a relay that stops reading while ``outstandingBytes`` is
+    /// large. When its backend closes, it gets the socket's whole receive buffer at once.
+    package func relay(_ bytes: [UInt8]) {
+        guard !bytes.isEmpty else { return }
+        state.withLockedValue { $0.outstandingBytes += bytes.count }
+        channel.eventLoop.execute { [self] in send(StreamPiece(bytes)) }
+    }
+
     /// Counts what is about to wait for the reader; closes the connection when it is too much. One
     /// piece may be as long as it is: a watch begins with all objects, or with all that its client
     /// has missed, and would begin so again and again.

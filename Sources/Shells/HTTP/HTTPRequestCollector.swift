@@ -2,6 +2,7 @@ import Base
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
+import OutboundHTTP
 
 /// Collects one request at a time and hands it on with an exchange: the same for a connection of
 /// HTTP/1.1 and for a stream of HTTP/2. A client that takes too long is disconnected.
@@ -20,6 +21,7 @@ final class HTTPRequestCollector {
     /// When the client has said nothing for too long; nil while it waits for an answer.
     private var deadline: NIODeadline?
     private var timeout: Scheduled<Void>?
+    private var awaitsDelivery: Bool = false
 
     init(_ pipeline: HTTPPipeline, on channel: any Channel, of connection: HTTPConnection) {
         body = IncomingBody(pipeline.limits)
@@ -96,7 +98,10 @@ final class HTTPRequestCollector {
 
     /// The client has so long for its next request. The timer is set once for many requests; it
     /// looks at the deadline when it fires.
-    func expectRequest() {
+    ///
+    /// - Parameter afterDelivery: whether the client may first take its time to read the response.
+    func expectRequest(afterDelivery: Bool = false) {
+        awaitsDelivery = afterDelivery
         deadline = NIODeadline.now() + limits.readTimeout
         if timeout == nil { schedule(in: limits.readTimeout) }
     }
@@ -109,6 +114,9 @@ final class HTTPRequestCollector {
     private func timeoutDidFire() {
         timeout = nil
         guard let deadline else { return }
+        if awaitsDelivery, channel.undeliveredBytes > 0 {
+            return expectRequest(afterDelivery: true)
+        }
         let rest = deadline - NIODeadline.now()
         if rest > .zero { schedule(in: rest) } else { channel.close(promise: nil) }
     }

@@ -236,6 +236,16 @@ import Testing
         #expect(world.events.contains { $0 == ("Failed", "Error: ImageInspectError") })
     }
 
+    @Test func aBlankThatAnOlderServerStoredIsAnEmptyValue() {
+        let world = World()
+        let secret = ObjectKey(.secrets, namespace: "default", name: "s")
+        world.put(secret, ["kind": "Secret", "data": ["k": .null]])
+        let source: JSON = ["secretKeyRef": ["name": "s", "key": "k"]]
+        world.apply(pod(["env": [["name": "PASSWORD", "valueFrom": source]]]))
+        world.run(for: .seconds(1))
+        #expect(world.status(of: "web", in: "web")?["state"]?["running"] != nil)
+    }
+
     @Test func bytesOfAConfigMapAreNoVariable() {
         let world = World()
         let map = ObjectKey(.configMaps, namespace: "default", name: "m")

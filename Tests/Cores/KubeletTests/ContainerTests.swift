@@ -514,8 +514,12 @@ import Testing
         world.run(for: .seconds(25))
         let log = "\(world.configuration.podLogRoot)/default_web_uid-web/web/0.log"
         let running = RunningLog(containerID: world.runtime.containers.keys.first ?? "", path: log)
-        #expect(world.runtime.rotations.count == 2)
+        #expect(world.runtime.rotations.count == 3, "at its start, and every 10 s")
         #expect(world.runtime.rotations.allSatisfy { $0 == [running] })
+        #expect(!world.events.contains { $0.reason == "LogRotationFailed" })
+        world.runtime.rotationError = "rename 0.log: No space left on device"
+        world.run(for: .seconds(15))
+        #expect(world.events.contains { $0.reason == "LogRotationFailed" })
     }
 
     // MARK: Volumes that this machine made

@@ -76,6 +76,7 @@ struct FakeRuntime {
     var removedLogs: [String] = []
     /// Why no Pod's folder can be removed.
     var removalError: String?
+    var rotationError: String?
     var preparations: [PreparationStep] = []
     /// Why the disk takes nothing.
     var preparationError: RuntimeError?
@@ -236,6 +237,7 @@ struct FakeRuntime {
             return .success(.done)
         case .rotateLogs(let logs, _, _):
             rotations.append(logs)
+            if let message = rotationError { return .failure(RuntimeError(.other, message)) }
             return .success(.done)
         case .readTail(let path, let limit):
             guard let bytes = files[path] else {

@@ -98,6 +98,24 @@ import Testing
         #expect(running(world) == 0, "nobody renewed the lease")
     }
 
+    @Test(arguments: [false, true])
+    func `a new daemon renews leases while its runtime is silent`(isDeleted: Bool) {
+        let world = World()
+        world.apply(makeFencedPod())
+        world.send(.contact(world.now))
+        world.run(for: .seconds(1))
+        world.restartDaemon(hasRuntime: false)
+        if isDeleted { world.forceDelete("web") }
+        for _ in 0..<20 {
+            world.run(for: .seconds(1))
+            world.send(.contact(world.now))
+        }
+        #expect(!world.core.hasAdoptedPods)
+        #expect(running(world) == (isDeleted ? 0 : 1))
+        world.run(for: .seconds(5))
+        #expect(running(world) == 0, "the lease has ended")
+    }
+
     @Test func theOnlyVoterNeedsNoGuard() {
         let world = World()
         world.apply(makeFencedPod())

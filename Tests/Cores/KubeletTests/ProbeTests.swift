@@ -49,6 +49,22 @@ import Testing
             })
     }
 
+    @Test func `liveness failures count only while the runtime responds`() {
+        let world = World()
+        let probe: JSON = ["httpGet": ["port": 8_080], "periodSeconds": 2]
+        world.runtime.httpStatus = 200
+        world.apply(pod(["livenessProbe": probe, "readinessProbe": probe]))
+        world.run(for: .seconds(5))
+        world.send(.runtimeReady(false, message: "container runtime is down"))
+        world.runtime.httpStatus = 503
+        world.run(for: .seconds(20))
+        #expect(!world.runtime.trace.contains("stop web 30"))
+        #expect(world.pod("web")?.isReady == false)
+        world.send(.runtimeReady(true, message: ""))
+        world.run(for: .seconds(8))
+        #expect(world.runtime.trace.contains("stop web 30"))
+    }
+
     @Test func whatAProbeEndedRunsAgainThoughItEndsWell() {
         let world = World()
         world.runtime.behaviours["web"] = .init(runsFor: .milliseconds(2_015))

@@ -40,11 +40,12 @@ import Testing
     }
 
     private func start(
-        _ image: String = app, isSuccessor: Bool = true, secrets: JSON = [], in world: World
+        _ image: String = app, isSuccessor: Bool = true, isFromWorker: Bool = false,
+        secrets: JSON = [], in world: World
     ) {
         let container: JSON = ["name": "web", "image": .string(image), "imagePullPolicy": "Always"]
         let pod = Pod(makePod(spec: ["containers": [container], "imagePullSecrets": secrets]))
-        var origin = PodOrigin(after: pod)
+        var origin = PodOrigin(after: pod, isOnWorker: isFromWorker)
         origin.digests = [image: "sha256:1"]
         world.apply(pod.with(origin: isSuccessor ? origin : nil).json)
         world.run(for: .seconds(3))
@@ -149,6 +150,29 @@ import Testing
         world.restartDaemon()
         start(secrets: hasSecret ? [["name": "login"]] : [], in: world)
         #expect(world.pod("web")?.isReady == hasSecret)
+    }
+
+    @Test(arguments: [true, false], [app, "registry.example.com/app:old"])
+    func `a worker's digest runs only where the tag names it too`(isWorker: Bool, held: String) {
+        let world = world()
+        world.runtime.registry.insert(held)
+        list([held], in: world)
+        world.runtime.pullError = Self.timeout
+        start(isFromWorker: isWorker, in: world)
+        #expect(world.pod("web")?.isReady == (!isWorker || held == Self.app))
+    }
+
+    @Test(arguments: [(1, 1), (2, 2)])
+    func `a tag is pulled again when a worker reports another digest`(digest: Int, pulls: Int) {
+        let world = world()
+        list([Self.app], in: world)
+        world.run(for: .minutes(1))
+        var image = WarmImage(reference: Self.app, sizeBytes: 1, namespace: "", pullSecrets: [])
+        image.reportedID = "registry.example.com/app@sha256:\(digest)"
+        world.put(WarmImageList.key(ofNode: "machine-1"), WarmImageList.patch([image], of: "uid"))
+        world.run(for: .seconds(15))
+        let seen = world.runtime.trace.filter { $0.hasPrefix("pull ") }
+        #expect(seen == Array(repeating: "pull \(Self.app)", count: pulls))
     }
 
     @Test func `it stays private if the daemon dies before the pull's result`() {

@@ -135,7 +135,7 @@ final class World {
         core = KubeletCore(configuration: configuration, random: Random(seed: 2))
         observed = []
         namespaces = []
-        send(.guardInherited(Dictionary(guarded.map { ($0.uid, $0.end) }, uniquingKeysWith: min)))
+        send(.guardInherited(guarded))
         boot(hasRuntime: hasRuntime)
     }
 

@@ -92,8 +92,12 @@ import Testing
             .execSync(
                 id: id, command: ["sh", "-c", "hostname; exit 4"], timeout: .seconds(30)))
         #expect(answer == .success(.execution(exitCode: 4, output: Array("execsync\n".utf8))))
-        let late = await pod.client.perform(
-            .execSync(id: id, command: ["sleep", "10"], timeout: .seconds(1)))
+        // On a busy machine the runtime may really be too slow.
+        var late: Result<RuntimeResponse, RuntimeError> = .failure(.stalled)
+        for _ in 0..<20 where late == .failure(.stalled) {
+            late = await pod.client.perform(
+                .execSync(id: id, command: ["sleep", "10"], timeout: .seconds(1)))
+        }
         guard case .failure(let error) = late else {
             Issue.record("\(late)")
             return

@@ -89,6 +89,69 @@ import Testing
         #expect(output == "one\ntwo\n")
     }
 
+    @Test(arguments: [(9, "1234"), (1, "134")])
+    func `a slow follower gets every file that is kept, whatever the clock does`(
+        kept: Int, expected: String
+    ) async throws {
+        let folder = try TestFolder()
+        let path = "\(folder.path)/0.log"
+        func begin(_ number: Int64) throws {
+            let time = WallTime(seconds: 1_800_000_000 - number / 3)
+            if number > 0 { _ = try LogFiles(path).setAside(at: time) }
+            try "2026-11-21T07:00:01Z stdout F \(number)\n"
+                .write(toFile: path, atomically: false, encoding: .utf8)
+        }
+        try (0...1).forEach(begin)
+        var options = LogSelection()
+        options.follow = true
+        var output = ""
+        try await ContainerLog(path: path, options: options).read(while: { false }) { bytes in
+            output += String(decoding: bytes.dropLast(), as: UTF8.self)
+            guard output == "1" else { return }
+            try (2...4).forEach(begin)
+            try LogFiles(path).removeOldest(keeping: kept)
+        }
+        withExtendedLifetime(folder) { #expect(output == expected) }
+    }
+
+    @Test func `a log can be read in the middle of its rotation`() async throws {
+        let folder = try TestFolder()
+        let path = "\(folder.path)/0.log"
+        try Self.text.write(toFile: path + ".20270101-000000", atomically: false, encoding: .utf8)
+        var output: [UInt8] = []
+        try await ContainerLog(path: path, options: .init()).read(while: { true }) { output += $0 }
+        withExtendedLifetime(folder) { #expect(output.starts(with: "first".utf8)) }
+    }
+
+    @Test(.timeLimit(.minutes(2)))
+    func `a flood is held to its limit in bytes between the kubelet's requests`() async throws {
+        let runtime = try await ScriptedRuntime(methods: ["Version", "ReopenContainerLog"]) { _ in
+            []
+        }
+        defer { runtime.stop() }
+        while await runtime.client.version() == nil {}
+        let log = RunningLog(containerID: "c", path: "\(runtime.folder.path)/0.log")
+        _ = try await runtime.client.perform(.rotateLogs([log], bytesMax: 100, filesMax: 5)).get()
+        let steps: [[Int64]] = [[101], [101, 102], [102, 300], [400]]
+        for kept in steps {
+            try Data(count: Int(kept.last ?? 0)).write(to: URL(fileURLWithPath: log.path))
+            while try LogFiles(log.path).setAside().compactMap({ LogFiles($0).bytes }) != kept {
+                try await Task.sleep(for: .milliseconds(10))
+            }
+        }
+        // This name has no room for a time, so it cannot be renamed.
+        let long = RunningLog(containerID: "d", path: log.path + String(repeating: "x", count: 245))
+        try Data(count: 101).write(to: URL(fileURLWithPath: long.path))
+        let request = RuntimeRequest.rotateLogs([long], bytesMax: 100, filesMax: 5)
+        let error = await #expect(throws: RuntimeError.self) {
+            while true {
+                _ = try await runtime.client.perform(request).get()
+                try await Task.sleep(for: .milliseconds(10))
+            }
+        }
+        #expect(error?.message.contains("rename") == true)
+    }
+
     @Test func `a log that is not there is not found`() async throws {
         let log = ContainerLog(path: "/nonexistent/0.log", options: LogSelection())
         do {

@@ -300,6 +300,15 @@ import Testing
         _ = try await client.perform(removal).get()
     }
 
+    @Test func `thermal_throttle is found for the CPUs that have it`() async throws {
+        for file in ["cpu0/thermal_throttle/count", "cpu1/online", "cpu12/thermal_throttle/count"] {
+            try await prepare(.file(path: path("cpu/\(file)"), content: [], mode: 0o644))
+        }
+        #expect(
+            MachineFacts.thermalThrottlePaths(in: path("cpu"))
+                == [0, 12].map { path("cpu/cpu\($0)/thermal_throttle") })
+    }
+
     @Test func `huge pages are counted by their sizes`() async throws {
         for (size, count) in [("2048kB", "16\n"), ("1048576kB", "0\n")] {
             let file = path("pages/hugepages-\(size)/nr_hugepages")

@@ -44,7 +44,7 @@ import Testing
                 .execSync(id: "c", command: ["true"], timeout: .milliseconds(100)))
             if case .failure(let error) = answer { code = error.code }
         } while code == .unavailable
-        #expect(code == .deadline)
+        #expect(code == RuntimeError.stalled.code)
         try await runtime.close()
     }
 
@@ -65,7 +65,7 @@ import Testing
         let hooks = (0..<40).map { _ in Task { await run(within: .seconds(30)) } }
         try await Task.sleep(for: .milliseconds(100))
         let start = ContinuousClock.now
-        #expect(await run(within: .milliseconds(50)) == .deadline)
+        #expect(await run(within: .milliseconds(50)) == RuntimeError.stalled.code)
         #expect(ContinuousClock.now - start < .seconds(20))
         for hook in hooks { hook.cancel() }
         try await runtime.close()

@@ -29,7 +29,7 @@ extension ContainerBuilder {
         result.appArmor = profile(effective("appArmorProfile"))
         result.seLinux = label(effective("seLinuxOptions"))
         if !result.isPrivileged, own["procMount"]?.string != "Unmasked" {
-            result.maskedPaths = SecurityContext.usuallyMasked
+            result.maskedPaths = SecurityContext.usuallyMasked + machine.thermalThrottlePaths
             result.readOnlyPaths = SecurityContext.usuallyReadOnly
         }
         if effective("runAsNonRoot")?.bool == true {

@@ -34,11 +34,14 @@ struct PodSources {
     /// The text of a key of a ConfigMap or the bytes of one of a Secret.
     static func content(of document: JSON, key: String) -> [UInt8]? {
         if document["kind"]?.string == "Secret" {
-            return document["data"]?[key]?.string.flatMap(Base64.decode)
+            return document["data"]?[key].flatMap(decoded)
         }
         if let text = document["data"]?[key]?.string { return Array(text.utf8) }
-        return document["binaryData"]?[key]?.string.flatMap(Base64.decode)
+        return document["binaryData"]?[key].flatMap(decoded)
     }
+
+    /// Servers before 0.17 store a blank value as null.
+    private static func decoded(_ value: JSON) -> [UInt8]? { Base64.decode(value.string ?? "") }
 
     static func keys(of document: JSON) -> [String] {
         let names = (document["data"]?.object?.names ?? [])

@@ -156,7 +156,7 @@ struct ImageWarmer: Sendable {
             let name: String = image.reference
             let secrets: Set<String> = PullCredentials.secrets(
                 for: name, pod: image.user, sources: view.sources)
-            let present: ImageState? = view.present.first { $0.isListed(as: name) }
+            let present: ImageState? = view.present.first { image.names.allSatisfy($0.isListed) }
             guard present.map({ !view.access.allows($0, to: secrets) }) ?? (image.diskBytes < space)
             else { continue }
             let ticket: Ticket = tickets.next()

@@ -46,6 +46,12 @@ extension PodLifecycle {
         guard let found, container.fallback != nil,
             turn.imageAccess.allows(found, to: pullSecrets(container.spec.image, turn))
         else { return }
+        // Else a worker could choose any version of the repository that this node holds.
+        if container.instance == nil, pod.origin?.isTrusted == false,
+            !found.isListed(as: ImageReference.listed(container.spec.image))
+        {
+            return
+        }
         containers[index].fallback?.image = found
         guard container.instance == nil, container.imageFailedAt == nil else { return }
         // Init containers start one after the other, and must not add up their waits.

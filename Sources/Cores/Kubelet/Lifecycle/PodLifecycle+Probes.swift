@@ -90,7 +90,12 @@ extension PodLifecycle {
             let position = containers[index].probes.firstIndex(where: { $0.kind == kind })
         else { return }
         let action = containers[index].probes[position].action
-        let outcome = ProbeOutcome(result, action, kind)
+        var outcome: ProbeOutcome = ProbeOutcome(result, action, kind)
+        // A container that logs blocks while the runtime does not read its output. It cannot serve
+        // then, but it recovers with the runtime and needs no restart.
+        if case .failure = outcome, kind != .readiness, !turn.isRuntimeReady {
+            outcome = .errored(RuntimeError.stalled.message)
+        }
         containers[index].probeCounts[kind, default: ProbeCounts()].note(outcome)
         warnOfProbe(kind, outcome, containers[index], &turn)
         let hasFailed: Bool

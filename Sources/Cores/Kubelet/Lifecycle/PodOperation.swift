@@ -99,6 +99,7 @@ struct PodTurn {
     var lapse: ClosedRange<Instant>?
     /// Pods that need the runtime's network can be given it.
     var isNetworkReady = true
+    var isRuntimeReady: Bool = true
     /// The machine's Node, as far as the API has told of it.
     var node: Node?
     /// The PersistentVolumes that other Pods here have mounted, with the group of the first.

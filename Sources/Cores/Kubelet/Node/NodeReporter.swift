@@ -79,6 +79,8 @@ struct NodeReporter: Sendable {
     }
 
     mutating func onNodeChanged(_ json: JSON?) {
+        // The leader had lost this node, which is also why its writes have failed.
+        if json.flatMap({ Node($0).readiness }) == "Unknown" { writeRetry.hasten() }
         isStale = true
         node = .some(json.map(Node.init))
         if json == nil { sent = nil }

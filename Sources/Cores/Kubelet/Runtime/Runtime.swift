@@ -59,7 +59,7 @@ package enum RuntimeRequest: Sendable, Equatable {
     /// this one → `.state`.
     case listState(podLogRoot: String)
 
-    /// `ExecSync` → `.execution`.
+    /// `ExecSync` → `.execution`; ``RuntimeError/stalled`` if the runtime used up the time.
     case execSync(id: String, command: [String], timeout: Span)
     /// A request from the machine's own network namespace → `.http`.
     indirect case httpGet(HTTPAction)
@@ -77,7 +77,7 @@ package enum RuntimeRequest: Sendable, Equatable {
     case configureCgroups([CgroupSettings])
     /// Sets logs aside that have grown beyond `bytesMax`, has the runtime write to new ones, and
     /// removes the oldest beyond `filesMax` of a container. One that is missing is begun again →
-    /// `.done`.
+    /// `.done`. The shell holds these logs to these limits until the next such request.
     case rotateLogs([RunningLog], bytesMax: Int64, filesMax: Int)
     /// The first bytes of a file inside a volume, whatever links a container left there →
     /// `.bytes`; `.notFound` when there is none.
@@ -174,6 +174,9 @@ package struct RuntimeError: Error, Sendable, Equatable, CustomStringConvertible
     }
 
     package var description: String { message }
+
+    package static let stalled: RuntimeError = RuntimeError(
+        .other, "the container runtime is not responding")
 }
 
 /// A login to an image registry (CRI `AuthConfig`).

@@ -34,7 +34,8 @@ package struct LocalVolumeIdentity: Sendable {
             throw Kubelet.RuntimeError(
                 .other,
                 "the volume \(path) is \(exists ? "an unknown, empty directory" : "missing"); "
-                    + "mount its disk, run \"podmesh backup restore\", or start empty with "
+                    + "mount its disk, stop its Pods and run \"podmesh backup restore\" on a "
+                    + "server, or start empty with "
                     + "\"kubectl annotate pv \(name) \(LocalProvisioner.createdAnnotation)-\"")
         }
         // A full disk must not keep the Pod from starting.

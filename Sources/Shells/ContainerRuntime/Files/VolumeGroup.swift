@@ -13,8 +13,17 @@ struct VolumeGroup {
         guard let found = try top.status(of: .current) else { return }
         let wanted = mode(of: found)
         if onlyOnMismatch, Int64(found.st_gid) == group, found.st_mode & 0o7777 == wanted { return }
-        try top.walk { directory, name, _ in
-            try take(name, in: directory)
+        try top.walk { directory, name, status in
+            // On a shared volume, each change takes the file out of the other nodes' caches.
+            if Int64(status.st_gid) == group, status.st_mode & 0o7777 == mode(of: status) {
+                return true
+            }
+            do {
+                try take(name, in: directory)
+            } catch let error as SystemError where [ENOENT, ESTALE].contains(error.errno) {
+                // Another Pod has just removed it.
+                return false
+            }
             return true
         }
         // Last of all the folder itself, so that an interrupted walk is seen as a mismatch.

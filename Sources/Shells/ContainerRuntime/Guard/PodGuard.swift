@@ -1,4 +1,4 @@
-package import Base
+import Base
 import Foundation
 import Glibc
 import HostSystem
@@ -21,14 +21,13 @@ package struct PodGuard {
         self.logger = logger
     }
 
-    /// When the guard ends which Pods, by UID, as an earlier daemon has told it.
-    package var inheritedEnds: [String: Instant] {
-        var ends: [String: Instant] = [:]
-        for order in file.read() ?? [] {
-            guard let name = order.path.splitBytes(separator: "/").last else { continue }
-            ends[String(name.trimmingPrefix("pod"))] = order.end
+    /// When the guard ends which Pods, as an earlier daemon has told it.
+    package var inheritedEnds: [GuardedPod] {
+        (file.read() ?? []).map { order in
+            let name: Substring = order.path.splitBytes(separator: "/").last ?? ""
+            return GuardedPod(
+                uid: String(name.trimmingPrefix("pod")), cgroup: order.path, end: order.end)
         }
-        return ends
     }
 
     package mutating func watch(_ pods: [GuardedPod]) -> GuardResult {

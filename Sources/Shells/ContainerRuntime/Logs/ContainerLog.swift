@@ -45,7 +45,7 @@ package struct ContainerLog: Sendable {
             let (current, position) = (file, offset)
             // Asked before the last look at the old file, which would else miss its last lines.
             let (isReplaced, bytes) = try await onBlockingThread {
-                (current.isReplaced, try current.read(at: position))
+                (current.isReplaced(at: path), try current.read(at: position))
             }
             offset += bytes.count
             if !bytes.isEmpty {
@@ -56,7 +56,8 @@ package struct ContainerLog: Sendable {
             }
             guard options.follow else { return }
             // Rotated: the old file has been read to its end, the new one starts at zero.
-            if isReplaced, let next = try? await open() {
+            // The runtime writes the old one's last lines just after it has created the new one.
+            if isReplaced, quietTurns >= 2 || hasEnded, let next = try? await open(after: current) {
                 (file, offset) = (next, 0)
                 continue
             }
@@ -69,10 +70,12 @@ package struct ContainerLog: Sendable {
         }
     }
 
-    private func open() async throws -> LogFile {
+    private func open(after file: LogFile? = nil) async throws -> LogFile {
         let path = path
         do {
-            return try await onBlockingThread { try LogFile(path: path) }
+            return try await onBlockingThread {
+                try file.map(LogFiles(path).open(after:)) ?? LogFiles(path).openCurrent()
+            }
         } catch let error as SystemError {
             throw error.runtimeError
         }

@@ -42,10 +42,17 @@ package final class LogFile: Sendable {
     }
 
     /// The path names another file now, so that nothing more is written to this one.
-    var isReplaced: Bool {
+    func isReplaced(at path: String) -> Bool {
         var found = stat()
         guard stat(path, &found) == 0 else { return false }
         return FileIdentity(device: found.st_dev, number: found.st_ino) != identity
+    }
+
+    /// Whether the path names another file, which was last written no earlier than this one.
+    func precedes(_ path: String) -> Bool {
+        var (own, other): (stat, stat) = (stat(), stat())
+        return isReplaced(at: path) && fstat(descriptor, &own) == 0 && stat(path, &other) == 0
+            && own.st_mtim.tv_sec <= other.st_mtim.tv_sec
     }
 
     /// Where the last `lines` lines start. A last line without its end counts as one.

@@ -1,9 +1,6 @@
 package import Base
-import GRPCCore
 import Glibc
 import HostSystem
-import Kubelet
-import SwiftProtobuf
 
 /// The log of one container: the file that is written, and those that were set aside, named after
 /// it and the time (`0.log.20261121-170102`).
@@ -30,7 +27,13 @@ package struct LogFiles {
     /// Renames the file; until the runtime opens another, it writes on into the renamed one.
     package func setAside(at time: WallTime) throws -> String {
         let digits = time.rfc3339.filter(\.isNumber)
-        let target = "\(path).\(digits.prefix(8))-\(digits.dropFirst(8))"
+        var target: String = "\(path).\(digits.prefix(8))-\(digits.dropFirst(8))"
+        // A counter keeps the names in order within one second, and after the clock was set back.
+        if let newest = try setAside().last, newest >= target {
+            let length: Int = target.utf8.count
+            let count: UInt32 = UInt32(newest.dropFirstBytes(length + 1)) ?? 100_000_000
+            target = String(decoding: newest.utf8.prefix(length), as: UTF8.self) + "-\(count &+ 1)"
+        }
         guard rename(path, target) == 0 else { throw SystemError("rename \(path)") }
         return target
     }
@@ -40,46 +43,35 @@ package struct LogFiles {
         for path in try setAside().dropLast(max(0, count)) { try PodFiles.removeFile(path) }
     }
 
+    /// Keeps as many of the newest of those set aside as fit into this size.
+    package func removeOldest(beyondBytes bytesMax: Int64) throws {
+        var total: Int64 = 0
+        for path in try setAside().reversed() {
+            total += LogFiles(path).bytes ?? 0
+            if total > bytesMax { try PodFiles.removeFile(path) }
+        }
+    }
+
+    /// Opens the file that is written. In the middle of a rotation it is the newest renamed one.
+    func openCurrent() throws -> LogFile {
+        if let file = try? LogFile(path: path) { return file }
+        return try LogFile(path: setAside().last ?? path)
+    }
+
+    /// Opens the file that was written next, since a slow reader may be several rotations behind.
+    func open(after file: LogFile) throws -> LogFile {
+        // It is opened first, because a rotation after the listing would hide a file.
+        let current: LogFile = try openCurrent()
+        let later: [String] = try setAside().reversed().prefix { file.precedes($0) }
+        for path in later.reversed() {
+            if let next = try? LogFile(path: path) { return next }
+        }
+        return current
+    }
+
     /// Also the one that is written.
     package func removeAll() throws {
         try removeOldest(keeping: 0)
         try PodFiles.removeFile(path)
-    }
-}
-
-extension RuntimeClient {
-    func rotate(
-        _ logs: [RunningLog], bytesMax: Int64, filesMax: Int, _ options: CallOptions
-    ) async throws {
-        let (missing, large) = try await onBlockingThread {
-            (
-                logs.filter { LogFiles($0.path).bytes == nil },
-                logs.filter { LogFiles($0.path).bytes ?? 0 > bytesMax }
-            )
-        }
-        // Somebody has removed it, or a daemon was killed when it had renamed it: the runtime would
-        // go on with a file that nobody looks at.
-        for log in missing { try? await reopen(log, options) }
-        for log in large {
-            let files = LogFiles(log.path)
-            // One that cannot be renamed holds back no other.
-            let renamed = try? await onBlockingThread { () throws -> String in
-                // The one that is written counts, and so does the one that is renamed now.
-                try files.removeOldest(keeping: max(0, filesMax - 2))
-                return try files.setAside(at: .now)
-            }
-            guard let renamed else { continue }
-            do {
-                try await reopen(log, options)
-            } catch {
-                // Nothing is lost: the runtime goes on with the file it has.
-                rename(renamed, log.path)
-            }
-        }
-    }
-
-    private func reopen(_ log: RunningLog, _ options: CallOptions) async throws {
-        _ = try await runtime.reopenContainerLog(
-            .with { $0.containerID = log.containerID }, options: options)
     }
 }

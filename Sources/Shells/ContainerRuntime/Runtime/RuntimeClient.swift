@@ -27,6 +27,7 @@ package final class RuntimeClient: Sendable {
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
     let durableImages: NIOLockedValueBox<DurableImages?> = NIOLockedValueBox(nil)
     package let probeGate: ProbeGate = ProbeGate()
+    private let logRotator: LogRotator = LogRotator()
     private let preferredAddress: PreferredAddress = PreferredAddress()
     /// Where each image runs, by the digest of its index or manifest.
     let architectures: NIOLockedValueBox<[String: Set<String>]> = NIOLockedValueBox([:])
@@ -70,6 +71,7 @@ package final class RuntimeClient: Sendable {
     package func run() async throws {
         try await withThrowingTaskGroup { group in
             group.addTask { try await self.connection.runConnections() }
+            group.addTask { try await self.logRotator.run(on: self) }
             group.addTask {
                 let shims = ForgottenShims(of: self.endpoint)
                 while await Tick.wait(every: ForgottenShims.period) {
@@ -228,7 +230,7 @@ package final class RuntimeClient: Sendable {
         case .configureCgroups(let groups):
             try await onBlockingThread { try groups.forEach(self.makeCgroup) }
         case .rotateLogs(let logs, let bytesMax, let filesMax):
-            try await rotate(logs, bytesMax: bytesMax, filesMax: filesMax, options)
+            try await logRotator.watch(logs, bytesMax: bytesMax, filesMax: filesMax, on: self)
         case .readVolumeFile(let volume, let path, let limit):
             return .bytes(
                 try await onBlockingThread {
@@ -260,21 +262,6 @@ package final class RuntimeClient: Sendable {
             }
             try PodFiles.removePodDirectory(path, logDirectory: logDirectory)
         }
-    }
-
-    private func execSync(
-        _ id: String, _ command: [String], _ timeout: Span, _ options: CallOptions
-    ) async throws -> RuntimeResponse {
-        // CRI counts whole seconds, and zero would be for ever.
-        let seconds = max(1, (timeout + .milliseconds(999)).nanoseconds / 1_000_000_000)
-        let answer = try await runtime.execSync(
-            .with {
-                $0.containerID = id
-                $0.cmd = command
-                $0.timeout = seconds
-            }, options: options)
-        let output = [UInt8]((answer.stdout + answer.stderr).prefix(Self.outputBytesMax))
-        return .execution(exitCode: answer.exitCode, output: output)
     }
 
     /// As much of a probe's output as Kubernetes keeps.

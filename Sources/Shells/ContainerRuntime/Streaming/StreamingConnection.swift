@@ -2,6 +2,7 @@ import Base
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import OutboundHTTP
 
 /// The address of a session that the runtime prepared, `http://127.0.0.1:40123/exec/…`.
 package struct StreamingURL: Equatable {
@@ -69,11 +70,23 @@ struct StreamingConnection {
                         configuration: .init(isOutboundHalfClosureEnabled: false))
                 }
             }
+        channel.channel.limitUnsentBytes()
         return try await channel.executeThenClose { inbound, outbound in
             var reader = StreamingReader(inbound.makeAsyncIterator())
             try await outbound.write(request(url, name))
             try await upgrade(&reader)
-            return try await body(&reader, outbound)
+            let result: Swift.Result<Result, any Error>
+            do {
+                result = .success(try await body(&reader, outbound))
+            } catch {
+                result = .failure(error)
+            }
+            // The client has left, and the runtime may not have the last of its input yet.
+            if Task.isCancelled {
+                channel.channel.finishOutput(.forBackend)
+                try? await channel.channel.closeFuture.get()
+            }
+            return try result.get()
         }
     }
 

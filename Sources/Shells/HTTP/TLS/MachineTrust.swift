@@ -30,8 +30,10 @@ package final class MachineTrust: Sendable {
     }
 
     private let state: NIOLockedValueBox<State>
+    private let isWorker: Bool
 
     package init(_ identity: IdentityDirectory.Contents) throws {
+        isWorker = identity.isWorker
         state = NIOLockedValueBox(
             State(
                 contexts: try Contexts(MachineTLS(identity)),
@@ -88,10 +90,19 @@ package final class MachineTrust: Sendable {
     func identify(_ der: [UInt8], on channel: any Channel) -> ConnectionIdentity {
         let authorities = state.withLockedValue { $0.authorityPEMs }
         guard
-            let subject = CertificateSubject(der: der, issuedBy: authorities, at: .now),
+            let subject = CertificateSubject(der: der, issuedBy: authorities, at: .now)
+                ?? CertificateSubject(der: der, issuedBy: authorities, at: nil)
+                .flatMap({ ignoresDates(of: $0) ? $0 : nil }),
             enter(subject, on: channel)
         else { return .refused }
         return .certificate(subject)
+    }
+
+    /// A worker takes a server's current certificate as its links do, or a wrong clock would leave
+    /// it Ready without logs, exec or backups.
+    func ignoresDates(of subject: CertificateSubject) -> Bool {
+        isWorker && subject.machine != nil
+            && state.withLockedValue { $0.connections.acceptsAtAnyTime(PeerCertificate(subject)) }
     }
 
     /// Notes who is at the other end, to close the connection when he is let in no more; false when

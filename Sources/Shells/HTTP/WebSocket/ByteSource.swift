@@ -3,8 +3,8 @@ package import NIOCore
 
 /// Pieces that a client sent, for a task to take. While too many wait, the socket is not read.
 package final class ByteSource: Sendable {
-    package let stream: AsyncStream<[UInt8]>
-    private let channel: any Channel
+    private let stream: AsyncStream<[UInt8]>
+    let channel: any Channel
     private let input: AsyncStream<[UInt8]>.Continuation
     private let waiting = NIOLockedValueBox(0)
     private let isDiscarding = NIOLockedValueBox(false)
@@ -14,7 +14,7 @@ package final class ByteSource: Sendable {
     /// What a piece takes beside its bytes, of which it may have none.
     private static let pieceOverhead = 128
 
-    package init(channel: any Channel) {
+    init(channel: any Channel) {
         self.channel = channel
         (stream, input) = AsyncStream.makeStream()
     }
@@ -30,8 +30,26 @@ package final class ByteSource: Sendable {
         input.yield(piece)
     }
 
-    /// The taker says so of each piece.
-    package func didTake(_ piece: [UInt8]) {
+    /// Passes on every piece, until the client has left or `take` fails. The rest is discarded.
+    package func pass(to take: ([UInt8]) async throws -> Void) async rethrows {
+        defer { discard() }
+        for await piece in stream {
+            try await take(piece)
+            didTake(piece)
+        }
+    }
+
+    /// Returns when no piece waits, or when none has been taken for so long.
+    func waitUntilTaken(stallMax: TimeAmount) async throws {
+        var (left, since): (Int, NIODeadline) = (waiting.withLockedValue { $0 }, .now())
+        while left > 0, !isDiscarding.withLockedValue({ $0 }), .now() < since + stallMax {
+            try await Task.sleep(for: .milliseconds(100))
+            let bytes: Int = waiting.withLockedValue { $0 }
+            if bytes != left { (left, since) = (bytes, .now()) }
+        }
+    }
+
+    private func didTake(_ piece: [UInt8]) {
         let weight = piece.count + Self.pieceOverhead
         let isBelow = waiting.withLockedValue { bytes in
             bytes -= weight

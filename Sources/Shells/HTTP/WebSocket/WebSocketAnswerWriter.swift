@@ -28,6 +28,7 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
     private let channel: any Channel
     private let agreement: WebSocketConnection.Agreement
     private let form: Form
+    private var socket: WebSocketConnection?
 
     init(
         _ connection: any HTTPAnswerWriter, _ channel: any Channel,
@@ -56,7 +57,8 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
         connection.begin(upgrade, isChunked: false)
         connection.becomeByteStream { channel in
             // What the client says is of no interest, but its pings and its goodbye are answered.
-            try WebSocketConnection.open(on: channel, isText: form.isText).source.discard()
+            socket = try .open(into: ByteSource(channel: channel), isText: form.isText)
+            socket?.source.discard()
         }
         if form == .binary || form == .base64 { send([ByteBuffer()], promise: nil) }
     }
@@ -89,13 +91,7 @@ package final class WebSocketAnswerWriter: HTTPAnswerWriter {
         channel.flush()
     }
 
-    func end() {
-        let channel = channel
-        channel.writeAndFlush(WebSocketFrame.goodbye(channel.allocator), promise: nil)
-        // The client's goodbye ends the connection. To close at once could cost it what it has not
-        // read yet.
-        channel.eventLoop.scheduleTask(in: StreamSession.lingerTime) { channel.close(promise: nil) }
-    }
+    func end() { socket?.close() }
 }
 
 extension WebSocketFrame {

@@ -4,6 +4,7 @@ import Foundation
 package import NIOCore
 import NIOHTTP1
 import NIOWebSocket
+import OutboundHTTP
 
 /// One WebSocket connection after its upgrade: whole messages come in, messages go out.
 package final class WebSocketConnection: Sendable {
@@ -17,10 +18,10 @@ package final class WebSocketConnection: Sendable {
     /// chooses.
     package static let bearerPrefix = "base64url.bearer.authorization.k8s.io."
 
-    private init(channel: any Channel, isText: Bool) {
+    private init(_ source: ByteSource, isText: Bool) {
         self.isText = isText
-        self.channel = channel
-        source = ByteSource(channel: channel)
+        self.source = source
+        channel = source.channel
     }
 
     /// What a client's request for a WebSocket and the server agree on.
@@ -66,17 +67,18 @@ package final class WebSocketConnection: Sendable {
 
     /// Answers 101, and gives the connection. `isText`: messages to the client are text.
     package static func upgrade(
-        _ exchange: HTTPExchange, by agreement: Agreement, isText: Bool = false
+        _ exchange: HTTPExchange, by agreement: Agreement, into source: ByteSource,
+        isText: Bool = false
     ) async throws -> WebSocketConnection {
-        try await exchange.upgraded(headers: agreement.headers) { channel in
-            try open(on: channel, isText: isText)
+        try await exchange.upgraded(headers: agreement.headers) { _ in
+            try open(into: source, isText: isText)
         }
     }
 
     /// Adds the handlers of WebSocket to a connection that was upgraded.
-    static func open(on channel: any Channel, isText: Bool) throws -> WebSocketConnection {
-        let connection = WebSocketConnection(channel: channel, isText: isText)
-        try channel.pipeline.syncOperations.addHandlers(
+    static func open(into source: ByteSource, isText: Bool) throws -> WebSocketConnection {
+        let connection = WebSocketConnection(source, isText: isText)
+        try source.channel.pipeline.syncOperations.addHandlers(
             WebSocketFrameEncoder(),
             ByteToMessageHandler(WebSocketFrameDecoder(maxFrameSize: messageBytesMax)),
             MessageHandler(connection, bytesMax: messageBytesMax))
@@ -91,10 +93,12 @@ package final class WebSocketConnection: Sendable {
         try await channel.writeAndFlush(frame).get()
     }
 
-    /// Says goodbye with code 1000 and closes.
-    package func close() async {
-        try? await channel.writeAndFlush(WebSocketFrame.goodbye(channel.allocator)).get()
-        await StreamSession.close(channel, source)
+    /// Says goodbye with code 1000. The client's goodbye shows that it has read everything, through
+    /// any relay, and ends the connection.
+    package func close() {
+        source.discard()
+        channel.writeAndFlush(WebSocketFrame.goodbye(channel.allocator), promise: nil)
+        channel.close(after: .forClient)
     }
 }
 
@@ -105,6 +109,7 @@ private final class MessageHandler: ChannelInboundHandler {
 
     private let connection: WebSocketConnection
     private var messages: WebSocketMessages
+    private var unwrittenPongs: Int = 0
 
     init(_ connection: WebSocketConnection, bytesMax: Int) {
         self.connection = connection
@@ -117,7 +122,11 @@ private final class MessageHandler: ChannelInboundHandler {
         case .message(let bytes): connection.source.give(bytes)
         case .pong(let bytes):
             // Who asks and does not read the answers gets no more of them.
-            if context.channel.isWritable { send(.pong, bytes, context) }
+            guard context.channel.isWritable || unwrittenPongs == 0 else { return }
+            unwrittenPongs += 1
+            send(.pong, bytes, context).assumeIsolated().whenComplete { _ in
+                self.unwrittenPongs -= 1
+            }
         case .close(let bytes):
             connection.source.finish()
             send(.connectionClose, bytes, context)
@@ -131,11 +140,12 @@ private final class MessageHandler: ChannelInboundHandler {
         }
     }
 
+    @discardableResult
     private func send(
         _ opcode: WebSocketOpcode, _ bytes: ByteBuffer, _ context: ChannelHandlerContext
-    ) {
+    ) -> EventLoopFuture<Void> {
         let frame = WebSocketFrame(fin: true, opcode: opcode, data: bytes)
-        context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
+        return context.writeAndFlush(wrapOutboundOut(frame))
     }
 
     func channelInactive(context: ChannelHandlerContext) {
