@@ -66,6 +66,9 @@ dns:
     upstream: []
     # Resolvers for the names below a domain, such as "corp.example: [192.0.2.53]".
     stubDomains: {}
+    # Fixed names for the whole cluster, such as "nas.example: 192.0.2.20". A name may start with
+    # "*.", and has an address, a list of addresses or another name.
+    hosts: {}
     # Clients besides Pods and nodes that may resolve names outside the cluster. Without this field,
     # those with private addresses.
     forwardFor: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
@@ -124,6 +127,9 @@ traefik:
     # Backends see the client's address. Without this field it is off in clusters created before
     # version 0.15.
     preserveClientIP: true
+    # Creates those of its CRDs that are missing. Without this field it is off in clusters created
+    # before version 0.17.
+    installCRDs: true
 
 storage:
     # Where this node creates the volumes of the StorageClasses local and local-path.
@@ -184,6 +190,9 @@ control:
     resetConnections: true
     # Releases the Leases of Pods that have stopped. It applies to the whole cluster.
     releaseLeases: true
+    # true: StatefulSet and Recreate Pods fail over even while the cluster has one voter, and stop
+    # when that voter fails. It applies to the whole cluster.
+    fenceWithOneVoter: false
     # Rejects new externalIPs in Services, with which anybody who may create a Service can take the
     # traffic to any address. It applies to the whole cluster.
     denyServiceExternalIPs: false

@@ -39,8 +39,22 @@ extension AddOnCore {
                     + "delete that object, or set addons.traefik to false", about: subject)
         }
         for notice in traefik.notices { pass.report(notice, about: subject) }
+        if let problem = Traefik.placementProblem(in: pass.cluster.snapshot) {
+            pass.report("\(problem.message); \(problem.fix)", about: subject)
+        }
         pass.problems += traefik.ingressProblems
+        for kind in traefik.kindsToInstall { install(kind, &pass) }
         keep(traefik.addOn, reportedAs: "", &pass)
+    }
+
+    /// A CRD is only created, and is no object of the add-on: a repair would undo the user's own
+    /// version of it, and a deletion would take the user's objects along.
+    private func install(_ kind: TraefikKind, _ pass: inout Pass) {
+        let slot: Slot = Slot(subject: AddOnRecord.key(of: Traefik.name), key: kind.key)
+        let place: String = "\(traefik.addOn.origin): cannot create CRD \(kind.key.name)"
+        write(slot, [], over: nil, at: place, &pass) {
+            .apply(kind.crd.bytes, to: kind.key, over: nil, manager: CustomResource.defaultManager)
+        }
     }
 
     func removeTraefik(_ pass: inout Pass) {

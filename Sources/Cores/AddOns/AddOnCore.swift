@@ -96,6 +96,7 @@ package struct AddOnCore: Sendable {
             traefik.adapt(to: pass.cluster.snapshot, settings)
             settings.isTraefikEnabled ? keepTraefik(&pass) : removeTraefik(&pass)
         }
+        for problem in settings.problems { pass.report(problem, about: ClusterSettings.key) }
         if let directoryProblem {
             pass.report("node \(node): \(directoryProblem)", about: ClusterSettings.key)
         }

@@ -33,10 +33,13 @@ package struct AddOnRequest: Sendable, Equatable {
 
     /// An apply that fails unless the object is still as this node has seen it. No object has
     /// resourceVersion 0, so that one only creates.
-    static func apply(_ text: [UInt8], to key: ObjectKey, over live: LiveObject?) -> AddOnRequest {
+    static func apply(
+        _ text: [UInt8], to key: ObjectKey, over live: LiveObject?,
+        manager: String = "podmesh-addon"
+    ) -> AddOnRequest {
         var object: JSON = (try? JSON(parsing: text, limits: .trusted)) ?? [:]
         object[path: ["metadata", "resourceVersion"]] = .string("\(live?.revision ?? 0)")
-        return apply(object, to: key, manager: "podmesh-addon")
+        return apply(object, to: key, manager: manager)
     }
 
     static func delete(_ key: ObjectKey, _ live: LiveObject) -> AddOnRequest {

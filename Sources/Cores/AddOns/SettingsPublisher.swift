@@ -18,6 +18,8 @@ package struct SettingsPublisher: Sendable {
     private var inherited: [(key: ClusterSettings.Field, value: String)] = []
     private(set) var isPublished: Bool = false
     private var settings: ClusterSettings = ClusterSettings([:])
+    /// Only an edit of the ConfigMap causes these, since files are validated.
+    private(set) var problems: [String] = []
     /// Tells the ConfigMap from one that replaced it.
     private var creation: Revision?
     /// Those of a deleted ConfigMap. They are in no configuration file.
@@ -44,7 +46,13 @@ package struct SettingsPublisher: Sendable {
             restoredAt = now + Self.restorePeriod
         }
         creation = document?.createRevision
+        let formerHosts: String? = settings[.dnsHosts]
         settings = ClusterSettings(document?.json ?? [:])
+        if settings[.dnsHosts] != formerHosts {
+            problems = FixedNames(settings[.dnsHosts] ?? "").problems.sorted(by: <).map {
+                "dns.hosts: \(JSON.string($0.key).text) is ignored, because it \($0.value)"
+            }
+        }
         if settings[.enabledByDefault] != nil { lostDefaults = nil }
         let own: JSON? = settings.metadata.json["managedFields"]?.array?
             .first { $0["manager"]?.string == manager }
@@ -73,9 +81,10 @@ package struct SettingsPublisher: Sendable {
         isPublished = true
         for (field, value) in fields {
             guard let old = settings[field], old != value else { continue }
-            // Arguments may hold credentials.
+            // Arguments may hold credentials, and the hosts are many lines.
             let change: String =
-                field == .traefikArguments ? "" : " from \(JSON.string(old).text) to \"\(value)\""
+                [.traefikArguments, .dnsHosts].contains(field)
+                ? "" : " from \(JSON.string(old).text) to \"\(value)\""
             out.append(
                 .warn(
                     "this node's configuration changed the cluster's \(field.rawValue)\(change)"

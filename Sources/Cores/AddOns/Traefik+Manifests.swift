@@ -102,6 +102,7 @@ extension Traefik {
                 "seccompProfile": ["type": "RuntimeDefault"],
             ],
             "containers": [container(surroundings, apiPort)],
+            "tolerations": .array(tolerations.map(\.json)),
             // The Middleware `buffering` keeps large bodies there.
             "volumes": [["name": "tmp", "emptyDir": [:]]],
         ]

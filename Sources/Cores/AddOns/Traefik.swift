@@ -17,8 +17,9 @@ package struct Traefik: Sendable {
         var environmentRevision: UInt64?
         var options: TraefikOptions = TraefikOptions(ClusterSettings([:]))
 
-        /// Traefik reads none of its custom resources until it can list all.
-        var hasCRDs: Bool { missingCRDs.isEmpty }
+        /// Traefik reads none of its custom resources until it can list all. It waits for those
+        /// that are about to be installed, which spares it a rollout.
+        var hasCRDs: Bool { missingCRDs.isEmpty || options.installsCRDs }
     }
 
     private let apiPort: Int
@@ -31,14 +32,8 @@ package struct Traefik: Sendable {
     static let name: String = "traefik"
     static let group: String = "traefik.io"
     static let controller: JSON = "traefik.io/ingress-controller"
-    static let customResources: [String] = [
-        "ingressroutes", "ingressroutetcps", "ingressrouteudps", "middlewares", "middlewaretcps",
-        "serverstransports", "serverstransporttcps", "tlsoptions", "tlsstores", "traefikservices",
-    ]
-    static let crdAdvice: String =
-        "install its CRDs: kubectl apply --server-side --filename "
-        + "https://raw.githubusercontent.com/traefik/traefik/\(TraefikOptions.version)/docs/"
-        + "content/reference/dynamic-configuration/kubernetes-crd-definition-v1.yml"
+    static let customResources: [String] = TraefikKind.allCases.map(\.plural)
+    static let crdAdvice: String = "install its CRDs, or set traefik.installCRDs to true"
     static let environment: ObjectKey = ObjectKey(
         .secrets, namespace: "kube-system", name: "traefik-environment")
     static let defaultClassAnnotation: String = "ingressclass.kubernetes.io/is-default-class"
@@ -53,6 +48,11 @@ package struct Traefik: Sendable {
         addOn = Self.addOn(surroundings, apiPort: apiPort, rank: numbers + [startedAt.seconds])
     }
 
+    var kindsToInstall: [TraefikKind] {
+        guard surroundings.options.installsCRDs else { return [] }
+        return TraefikKind.allCases.filter { surroundings.missingCRDs.contains($0.plural) }
+    }
+
     var notices: [String] {
         var notices: [String] = []
         if let other = surroundings.otherDefaultClass {
@@ -60,7 +60,7 @@ package struct Traefik: Sendable {
                 "IngressClass \(other) is the default, so Traefik serves only Ingresses of the "
                     + "class traefik; set addons.traefik to false if it is not needed")
         }
-        if let missing = surroundings.missingCRDs.first,
+        if let missing = surroundings.missingCRDs.first, !surroundings.hasCRDs,
             surroundings.missingCRDs != Self.customResources
         {
             notices.append(
@@ -75,9 +75,7 @@ package struct Traefik: Sendable {
             .filter { $0.key.name != Self.name }.map(\.document.json)
         var servers: Int = 0
         snapshot.forEach(in: .every(.nodes)) { key, _ in
-            // Cheaper to parse than the Node, and there before it.
-            let record: Key = Key(group: "podmesh.io", resource: "machines", name: key.name)
-            if snapshot[record]?.json["worker"] == nil { servers += 1 }
+            if Self.isServer(key.name, in: snapshot) { servers += 1 }
             return servers < 2
         }
         let found: Surroundings = Surroundings(

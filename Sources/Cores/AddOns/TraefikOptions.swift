@@ -14,6 +14,7 @@ struct TraefikOptions: Equatable, Sendable {
     let image: String
     let arguments: [String]
     let preservesClientIP: Bool
+    let installsCRDs: Bool
     /// A client's address survives only on a node that runs Traefik. An address of the pool moves
     /// to such a node, but a node's own address cannot.
     let runsOnEveryNode: Bool
@@ -26,6 +27,7 @@ struct TraefikOptions: Equatable, Sendable {
         image = settings[.traefikImage] ?? "docker.io/library/traefik:\(Self.version)"
         arguments = (settings[.traefikArguments] ?? "").splitBytes(separator: "\n").map(String.init)
         preservesClientIP = settings.isEnabled(.traefikClientIP)
+        installsCRDs = settings.isEnabled(.traefikCRDs)
         runsOnEveryNode = preservesClientIP && settings.pool?.isEmpty == true
         for (index, entry) in settings.list(.traefikPorts).enumerated() {
             let name: String = String(entry.prefix(beforeByte: "="))

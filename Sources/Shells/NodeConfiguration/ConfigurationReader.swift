@@ -134,6 +134,11 @@ final class ConfigurationReader {
         return values
     }
 
+    func stringOrStrings(_ name: String) throws(ConfigurationError) -> [String] {
+        guard case .scalar(let scalar) = node(name) else { return try strings(name) }
+        return [scalar.string == "null" ? "" : scalar.string]
+    }
+
     /// Checks the value of a text field and refuses it at its own place in the file.
     func check(
         _ name: String, _ isValid: Bool, _ requirement: String

@@ -42,6 +42,12 @@ extension MachineConfiguration {
             try section.section("stubDomains") { stubs throws(ConfigurationError) in
                 for domain in stubs.keys { try readStubDomain(domain, stubs) }
             }
+            try section.section("hosts") { hosts throws(ConfigurationError) in
+                try readHosts(hosts)
+            }
+            try section.check(
+                "hosts", dns.hosts.utf8.count <= FixedNames.bytesMax,
+                "must have at most \(FixedNames.bytesMax) bytes; use dns.stubDomains for more")
             let clients: [IPv4Network?] = try section.strings("forwardFor").map { IPv4Network($0) }
             try section.check(
                 "forwardFor", !clients.contains(nil),
@@ -49,6 +55,25 @@ extension MachineConfiguration {
             if section.keys.contains("forwardFor") { dns.forwardFor = clients.compactMap { $0 } }
             dns.cacheMegabytes = try section.integer(
                 "cacheMegabytes", or: dns.cacheMegabytes, in: 0...1_024)
+        }
+    }
+
+    private mutating func readHosts(_ hosts: ConfigurationReader) throws(ConfigurationError) {
+        let lines: [String] = try hosts.keys.map { key throws(ConfigurationError) in
+            let words: [String] = try [key] + hosts.stringOrStrings(key)
+            try hosts.check(
+                key, words.allSatisfy { !$0.isEmpty && $0.utf8.allSatisfy { $0 > 32 } },
+                "must have no spaces or blank values; write several addresses as a list")
+            return words.joined(separator: " ")
+        }
+        dns.hosts = lines.sorted().joined(separator: "\n")
+        let problems: [String: String] = FixedNames(dns.hosts).problems
+        for key in hosts.keys {
+            let name: String = FixedNames.normalized(key[...])
+            try hosts.check(key, problems[name] == nil, problems[name] ?? "")
+            try hosts.check(
+                key, !".\(name)".hasByteSuffix(".\(dns.clusterDomain)"),
+                "must be outside of dns.clusterDomain; use a Service of type ExternalName there")
         }
     }
 

@@ -108,6 +108,7 @@ extension MachineConfiguration {
             control.isRespreadEnabled = try section.bool("respread")
             control.resetsConnections = try section.bool("resetConnections")
             control.releasesLeases = try section.bool("releaseLeases")
+            control.fencesWithOneVoter = try section.bool("fenceWithOneVoter")
             control.deniesExternalIPs = try section.bool("denyServiceExternalIPs")
         }
         try readFencing(reader)

@@ -10,9 +10,11 @@ extension MachineConfiguration {
         fields[.pool] = loadBalancer.addresses.joined(separator: ",")
         fields[.allNodeAddresses] = loadBalancer.usesAllNodeAddresses?.description
         fields[.traefik] = addOns.isTraefikEnabled?.description
+        fields[.dnsHosts] = dns.hosts
         fields[.respread] = control.isRespreadEnabled?.description
         fields[.resetConnections] = control.resetsConnections?.description
         fields[.releaseLeases] = control.releasesLeases?.description
+        fields[.fenceWithOneVoter] = control.fencesWithOneVoter?.description
         fields[.denyExternalIPs] = control.deniesExternalIPs?.description
         return fields.filter { !$0.value.isEmpty }
     }
@@ -28,6 +30,7 @@ extension MachineConfiguration {
                 "must list single lines of the form --NAME or --NAME=VALUE")
             fields[.traefikArguments] = arguments.joined(separator: "\n")
             fields[.traefikClientIP] = try section.bool("preserveClientIP")?.description
+            fields[.traefikCRDs] = try section.bool("installCRDs")?.description
             try section.section("ports") { ports throws(ConfigurationError) in
                 fields[.traefikPorts] = try Self.entryPoints(ports).joined(separator: ",")
             }

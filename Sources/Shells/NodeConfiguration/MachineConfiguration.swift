@@ -106,6 +106,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var upstream: [String] = []
         /// Servers for the names below a domain, by that domain in lower case.
         package var stubDomains: [String: [String]] = [:]
+        /// The text of ``FixedNames``, which is a cluster setting.
+        var hosts: String = ""
         /// Whose queries are forwarded, besides those of Pods and nodes; nil means private ranges.
         package var forwardFor: [IPv4Network]?
         /// The bound of the cache of forwarded responses; 0 disables it.
@@ -230,6 +232,8 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var resetsConnections: Bool?
         /// Likewise.
         package var releasesLeases: Bool?
+        /// Likewise.
+        package var fencesWithOneVoter: Bool?
         /// Likewise.
         package var deniesExternalIPs: Bool?
     }

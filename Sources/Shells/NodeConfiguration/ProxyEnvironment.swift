@@ -5,7 +5,7 @@ import Foundation
 package struct ProxyEnvironment: Sendable, Equatable {
     /// For root alone, since a proxy's URL may hold a password.
     package static let path: String = "/etc/podmesh/proxy.env"
-    private static let names: [String] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"]
+    static let names: [String] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"]
 
     private var values: [String: String] = [:]
 
@@ -13,29 +13,21 @@ package struct ProxyEnvironment: Sendable, Equatable {
     package init(_ environment: [String: String] = ProcessInfo.processInfo.environment) {
         for name in Self.names {
             values[name] = [name, name.lowercased()].compactMap { environment[$0] }
-                .map { $0.split(whereSeparator: \.isWhitespace).joined() }.first { !$0.isEmpty }
+                .map { Self.normalized($0, of: name) }.first { !$0.isEmpty }
         }
     }
 
-    /// Lines of `NAME=VALUE`; empty if there is no such file.
-    package init(contentsOf file: String) throws(ConfigurationError) {
-        let data: Data = FileManager.default.contents(atPath: file) ?? Data()
-        let lines: [Substring] = String(decoding: data, as: UTF8.self)
-            .splitBytes(separator: "\n", omittingEmptySubsequences: false)
-        var found: [String: String] = [:]
-        for (index, line) in lines.enumerated() {
-            let text: String = line.trimmingCharacters(in: .whitespacesAndNewlines)
-            guard !text.isEmpty, !text.hasBytePrefix("#") else { continue }
-            let name: String = String(text.prefix(beforeByte: "="))
-            guard Self.names.contains(name.uppercased()) else {
-                throw ConfigurationError(
-                    file: file, line: index + 1, column: nil,
-                    message: "expected HTTP_PROXY=, HTTPS_PROXY= or NO_PROXY=")
-            }
-            found[name.uppercased()] = text.dropFirstBytes(name.utf8.count + 1)
-                .trimmingCharacters(in: CharacterSet(charactersIn: "\"'"))
-        }
-        self.init(found)
+    /// Go separates the hosts of `NO_PROXY` only at commas.
+    static func normalized(_ value: String, of name: String) -> String {
+        guard name == "NO_PROXY" else { return value.filter { !$0.isWhitespace } }
+        return value.split { $0.isWhitespace || $0 == "," || $0 == ";" }.joined(separator: ",")
+    }
+
+    /// Throws the file's first mistake; empty if there is no such file.
+    package init(contentsOf path: String) throws(ConfigurationError) {
+        let file: ProxyFile = ProxyFile(path)
+        if let mistake = file.mistakes.first { throw mistake }
+        self.init(file.values)
     }
 
     package var hasProxy: Bool { values.keys.contains { $0 != "NO_PROXY" } }
@@ -56,14 +48,12 @@ package struct ProxyEnvironment: Sendable, Equatable {
 
     /// Gives this process those of the file, or else completes its own. A mistake is only reported.
     package static func apply(for node: MachineConfiguration) {
-        var chosen: ProxyEnvironment = ProxyEnvironment()
-        do {
-            if case let stored = try ProxyEnvironment(contentsOf: path), stored.hasProxy {
-                chosen = stored
-            }
-        } catch {
-            try? FileHandle.standardError.write(contentsOf: Data("\(error); ignoring it\n".utf8))
+        let file: ProxyFile = ProxyFile(path)
+        for mistake in file.mistakes {
+            try? FileHandle.standardError.write(contentsOf: Data("\(mistake)\n".utf8))
         }
+        let stored: ProxyEnvironment = ProxyEnvironment(file.values)
+        let chosen: ProxyEnvironment = stored.hasProxy ? stored : ProxyEnvironment()
         for (name, value) in chosen.variables(for: node) { setenv(name, value, 1) }
     }
 }

@@ -13,7 +13,7 @@ package struct DNSQuestion: Hashable, Sendable {
     }
 }
 
-/// A record type (RFC 1035 §3.2.2, RFC 2782, RFC 3596, RFC 6891).
+/// A record type (RFC 1035 §3.2.2, RFC 2782, RFC 3596, RFC 6891, RFC 9460).
 package struct DNSType: RawRepresentable, Hashable, Sendable {
     package var rawValue: UInt16
     package init(rawValue: UInt16) { self.rawValue = rawValue }
@@ -27,6 +27,7 @@ package struct DNSType: RawRepresentable, Hashable, Sendable {
     package static let aaaa = DNSType(rawValue: 28)
     package static let srv = DNSType(rawValue: 33)
     package static let opt = DNSType(rawValue: 41)
+    package static let https = DNSType(rawValue: 65)
     package static let any = DNSType(rawValue: 255)
 }
 

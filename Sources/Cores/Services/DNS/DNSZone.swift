@@ -22,12 +22,15 @@ package struct DNSZone: Sendable {
     package private(set) var version: UInt64 = 0
     /// Whether a Service that is not here does not exist, even if there is none at all.
     package var isComplete = false
+    package var fixedNames: FixedNames = FixedNames("") {
+        didSet { version += 1 }
+    }
 
     /// How long resolvers keep an answer; short, because Pods move within seconds.
     package static let timeToLive: UInt32 = 5
     private static let schemaVersion = "1.1.0"
     /// Aliases of aliases that are followed; a longer chain, or a circle, is SERVFAIL.
-    private static let aliasesMax = 8
+    private static let aliasesMax = FixedNames.aliasesMax
 
     struct Name: Hashable, Sendable {
         var namespace: String
@@ -91,8 +94,23 @@ package struct DNSZone: Sendable {
         }
         guard labels.count >= domainLabels.count,
             labels.suffix(domainLabels.count) == domainLabels[...]
-        else { return .forward }
+        else { return resolveFixed(question, hops) }
         return resolve(Array(labels.dropLast(domainLabels.count)), question, hops)
+    }
+
+    /// Only the types that carry addresses are replaced. Mail and ACME challenges need the public
+    /// MX, SOA and TXT records of the same names.
+    private func resolveFixed(_ question: DNSQuestion, _ hops: Int) -> Resolution {
+        guard let target = fixedNames[question.name],
+            [.a, .aaaa, .https, .any].contains(question.type)
+        else { return .forward }
+        switch target {
+        case .alias(let name):
+            return follow(record(question.name, .cname(name)), to: name, question, hops)
+        case .addresses(let addresses):
+            let records: [DNSRecord] = addresses.map { record(question.name, .a($0.octets)) }
+            return .answer(DNSAnswer(answers: question.asks(for: .a) ? records : []))
+        }
     }
 
     private func resolve(
@@ -166,7 +184,7 @@ package struct DNSZone: Sendable {
         }
     }
 
-    /// Goes on at the target of an ExternalName, which may be a name of this zone.
+    /// Goes on at the target of an alias, which may be a name of this zone.
     private func follow(
         _ alias: DNSRecord, to target: String, _ question: DNSQuestion, _ hops: Int
     ) -> Resolution {
