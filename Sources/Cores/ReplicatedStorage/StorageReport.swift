@@ -76,6 +76,19 @@ package struct StorageReport: Sendable, Equatable {
         for (check, fix) in fixes {
             if let message = state.checks[check] { problems.append("\(message); \(fix)") }
         }
+        return problems + (cluster.isSharing ? sharingProblems(of: cluster, state) : [])
+    }
+
+    private static func sharingProblems(of cluster: StorageCluster, _ state: CephState) -> [String]
+    {
+        let fix: String = "if that lasts, read /var/log/podmesh-ceph-mds.log on the storage nodes"
+        let outages: [String] = ["MDS_DAMAGE", "MDS_READ_ONLY", "MDS_ALL_DOWN", "FS_DEGRADED"]
+        var problems: [String] = [cluster.missingMetadataServers].compactMap { $0 }
+        if let message = outages.compactMap({ state.checks[$0] }).first {
+            problems.append("ReadWriteMany volumes do not serve: \(message); \(fix)")
+        } else if state.checks["MDS_INSUFFICIENT_STANDBY"] != nil, cluster.metadataServerCount > 1 {
+            problems.append("ReadWriteMany volumes have no standby metadata server; \(fix)")
+        }
         return problems
     }
 

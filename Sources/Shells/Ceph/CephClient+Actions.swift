@@ -7,7 +7,7 @@ import ReplicatedStorage
 /// Carries out the effects of ``StorageCore``.
 extension CephClient {
     /// Without a manager their number cannot change later.
-    private static let placementGroups: String = "32"
+    static let placementGroups: String = "32"
 
     func perform(_ actions: [StorageAction]) async throws {
         for action in actions { _ = try await perform(action) }
@@ -25,6 +25,7 @@ extension CephClient {
             // A read responds once this node has every write that was acknowledged before it.
             _ = try await api.get(StorageReport.key)
             return .images(pool)
+        case .listSnapshots: return .images(try await contents())
         case .write(let write): try await api.perform(write)
         case .warn(let warning): try await api.perform(warning.write(at: .now))
         case .createCluster: try await api.perform(.create(.secrets, local.newCluster().secret))
@@ -45,9 +46,9 @@ extension CephClient {
         case .createPool:
             try await ceph(["osd", "pool", "create", "rbd", Self.placementGroups])
             try await rbd(["pool", "init"], limit: .minutes(5))
-        case .setPool(let name, let value):
+        case .setPool(let name, let value, let pool):
             try await ceph([
-                "osd", "pool", "set", "rbd", name, "\(value)", "--yes-i-really-mean-it",
+                "osd", "pool", "set", pool, name, "\(value)", "--yes-i-really-mean-it",
             ])
         case .requireRelease(let name): try await ceph(["osd", "require-osd-release", name])
         case .trimMaps(let epoch):
@@ -60,10 +61,14 @@ extension CephClient {
         case .growImage(let image, let bytes):
             try await rbd(["resize", "--no-progress", "--size", "\(bytes >> 20)M", image])
         case .removeImage(let image): try await remove(image)
-        case .removeExportSnapshot(let image):
-            try await rbd([
-                "snap", "rm", "--no-progress", "\(image)@\(PoolContents.exportSnapshot)",
-            ])
+        case .removeExportSnapshot(let image): try await removeExportSnapshot(of: image)
+        case .evictWatchers(let image): try await evictWatchers(of: image)
+        case .evictSnapshotReaders(let nodes): try await evictSnapshotReaders(on: nodes)
+        case .createFileSystem: try await createFileSystem()
+        case .failMetadataServer(let node): try await failMetadataServer(on: node)
+        case .provideDirectory(let image, let bytes):
+            try await provideDirectory(image, bytes: bytes)
+        case .removeDirectory(let image): try await removeDirectory(image)
         case .releaseImage(let image): try await ImageLease(image, client: self)?.release()
         case .forgetClient(let address): try ClientRecords(client: self).forget(address)
         }
@@ -76,6 +81,7 @@ extension CephClient {
         case .saveMember(let member): try await onThreadOfItsOwn { try files.save(member) }
         case .setGoal(let goal, let old):
             try await onThreadOfItsOwn { if files.goal == old { try files.save(goal) } }
+        case .start(.metadataServer): try await startMetadataServer()
         case .start(let daemon): try await files.process(daemon).start()
         case .stop(let daemon): try await files.process(daemon).stop()
         case .createMonitor(let isFirst): try await local.createMonitor(isFirst: isFirst)

@@ -31,7 +31,7 @@ struct CephClient: Sendable {
         try await execute(["rbd", "--conf", files.settings] + words, limit: limit)
     }
 
-    private func query(_ words: String...) async throws -> JSON {
+    func query(_ words: String...) async throws -> JSON {
         Self.json(try await rbd(words + ["--format", "json"]))
     }
 
@@ -128,18 +128,22 @@ struct CephClient: Sendable {
     /// It also finishes a removal that was cut off.
     func remove(_ image: String) async throws {
         guard try await exists(image) else { return }
-        // It fails for an image that is half removed.
-        _ = try? await rbd(["snap", "purge", "--no-progress", image])
+        // It fails for an image that is half removed. A clone has no snapshots, and may be urgent.
+        if !image.hasByteSuffix(".\(PoolContents.exportSnapshot)") {
+            _ = try? await rbd(["snap", "purge", "--no-progress", image])
+        }
         try await rbd(["rm", "--no-progress", image], limit: .minutes(60))
     }
 
-    func setBlocklisted(_ client: String, _ isBlocklisted: Bool) async throws {
+    func setBlocklisted(_ client: String, _ isBlocklisted: Bool, seconds: String = blocklistSeconds)
+        async throws
+    {
         // Without its nonce, an address stands for the whole node.
         guard client.wholeMatch(of: /[0-9.]+:0\/[1-9][0-9]*/) != nil else {
             throw StorageError("\(client) is not the address of a Ceph client")
         }
         let change: [String] =
-            isBlocklisted ? ["add", client, Self.blocklistSeconds] : ["rm", client]
+            isBlocklisted ? ["add", client, seconds] : ["rm", client]
         // On an overloaded node, attempts with the usual limit might never finish.
         try await ceph(["osd", "blocklist"] + change, limit: .minutes(3))
     }

@@ -23,6 +23,11 @@ extension CephFiles {
             admin_socket = \(Self.run)/mon.asok
             public_addrv = \(Self.monitorAddress(address))
 
+            [mds]
+            keyring = \(root)/mds.keyring
+            admin_socket = \(Self.run)/mds.asok
+            public_addr = \(address)
+
             [osd]
             osd_data = \(osd)
             keyring = \(root)/osd.keyring
@@ -72,9 +77,27 @@ extension CephFiles {
         rbd_default_features = 1
         rbd_default_clone_format = 2
 
+        # By default, a disk that says it rotates frees a snapshot at a few MiB a second.
+        osd_snap_trim_sleep_hdd = 0
+        # tar fails on a directory whose size changes, as ceph-fuse's sums do even in a snapshot.
+        client_dirsize_rbytes = false
+
         # Discards must not delay writes. The option has a new name since Ceph 18.2.5.
         bdev_async_discard = true
         bdev_async_discard_threads = 1
+
+        # CephFS. The journal and the clients' caches both pin the metadata server's memory.
+        # mds_reconnect_timeout keeps its 45 s: the kernel may stay with a dead monitor for 40.
+        mds_beacon_interval = 1
+        mds_cache_memory_limit = 25165824
+        mds_log_max_segments = 8
+        mds_log_events_per_segment = 256
+        debug_mds = 1/1
+        debug_client = 0/0
+        mds_max_caps_per_client = 4096
+        client_cache_size = 2048
+        client_oc_size = 33554432
+        client_oc_max_dirty = 25165824
 
         # Memory. osd_memory_target cannot go below 896 MiB.
         bluestore_cache_autotune = false

@@ -15,8 +15,10 @@ package struct CephFiles: Sendable {
     static let memoryBytes: Int64 = 512 << 20
     /// The same for each `qemu-storage-daemon`.
     private static let clientMemoryBytes: Int64 = 48 << 20
+    private static let metadataServerMemoryBytes: Int64 = 160 << 20
+    private static let fuseMemoryBytes: Int64 = 80 << 20
 
-    let root: String
+    package let root: String
     let node: String
     let address: String
 
@@ -46,7 +48,11 @@ package struct CephFiles: Sendable {
 
     package var reservedMemoryBytes: Int64 {
         let clients: Int = RBDDevice.images.count
-        return (member == nil ? 0 : Self.memoryBytes)
+        let mounts: Int = SharedMount.names.count { SharedMount(name: $0, files: self).usesFUSE }
+        let shared: Int64 =
+            (member != nil && cluster?.isSharing == true ? Self.metadataServerMemoryBytes : 0)
+            + Int64(mounts) * Self.fuseMemoryBytes
+        return (member == nil ? 0 : Self.memoryBytes) + shared
             + (clients == 0 || RBDDevice.hasKernelClient
                 ? 0 : Int64(clients) * Self.clientMemoryBytes)
     }

@@ -4,7 +4,7 @@ import Glibc
 import HostSystem
 import ReplicatedStorage
 
-/// A monitor, an OSD or a volume's client. It outlives the podmesh process that starts it.
+/// A Ceph daemon or a volume's client. It outlives the podmesh process that starts it.
 struct CephProcess: Sendable {
     let name: String
     private let words: [String]
@@ -22,7 +22,9 @@ struct CephProcess: Sendable {
     /// Nil unless it runs.
     var pid: Int32? {
         guard let pid = (try? SystemFile.text(of: pidFile)).flatMap({ Int32($0) }), pid > 1,
-            (try? SystemFile.text(of: "/proc/\(pid)/comm")) == words[0].prefix(15) + "\n"
+            let command = try? SystemFile.text(of: "/proc/\(pid)/comm"),
+            // A metadata server restarts itself through /proc/self/exe, and renames itself later.
+            command == words[0].prefix(15) + "\n" || (command, words[0]) == ("exe\n", "ceph-mds")
         else { return nil }
         waitpid(pid, nil, WNOHANG)
         // Empty for a zombie, and another's where the number has been reused.
@@ -46,8 +48,11 @@ struct CephProcess: Sendable {
             dropPriority()
             try CephFiles.makeRunDirectory()
             let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
+            // Debian builds these without tcmalloc, and glibc's arenas would waste much memory.
+            let arenas: [String] =
+                ["ceph-mds", "ceph-fuse"].contains(words[0]) ? ["MALLOC_ARENA_MAX=1"] : []
             let pid: Int32 = try DetachedProcess.start(
-                program, words, environment: Self.environment, log: log)
+                program, words, environment: Self.environment + arenas, log: log)
             try record.write(Array("\(pid)".utf8))
             Systemd.leaveUnit(forCgroup: "podmesh-ceph", process: pid)
             try? File(opening: "/proc/\(pid)/oom_score_adj", O_WRONLY).write(Array("-999".utf8))
@@ -89,8 +94,18 @@ extension CephFiles {
         ["ceph-osd", "--no-mon-config", "--id", "\(member?.osd ?? 0)", "--conf", settings]
     }
 
+    /// Ceph rejects a name that begins with a digit.
+    static func metadataServer(on node: String) -> String { "node-\(node)" }
+
     func process(_ daemon: CephDaemon) -> CephProcess {
-        Self.foreground(daemon.rawValue, daemon == .osd ? osdCommand : monitorCommand)
+        let words: [String] =
+            switch daemon {
+            case .metadataServer:
+                ["ceph-mds", "--id", Self.metadataServer(on: node), "--conf", settings]
+            case .osd: osdCommand
+            case .monitor: monitorCommand
+            }
+        return Self.foreground(daemon.rawValue, words)
     }
 
     private static func foreground(_ name: String, _ words: [String]) -> CephProcess {

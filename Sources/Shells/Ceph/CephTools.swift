@@ -1,4 +1,4 @@
-import Base
+package import Base
 import ClusterSetup
 import Glibc
 import HostSystem
@@ -9,7 +9,7 @@ func dropPriority() { setpriority(.init(PRIO_PROCESS.rawValue), 0, 0) }
 
 /// Runs a program without holding up a task's thread.
 @discardableResult
-func execute(_ words: [String], limit: Span = .seconds(30)) async throws
+package func execute(_ words: [String], limit: Span = .seconds(30)) async throws
     -> String
 {
     try await onThreadOfItsOwn {
@@ -26,5 +26,5 @@ extension StorageAPI {
 
 extension Span {
     /// For work that grows with the amount of data.
-    static let unhurried: Span = .minutes(7 * 24 * 60)
+    package static let unhurried: Span = .minutes(7 * 24 * 60)
 }

@@ -1,5 +1,6 @@
 import Base
 import HostSystem
+import JSON
 import ReplicatedStorage
 
 /// The clients that this node has had admitted, in `ceph/clients`. A file is named after the
@@ -12,10 +13,18 @@ struct ClientRecords: Sendable {
     private static func name(of address: String) -> String { address.replacing("/", with: "_") }
 
     func add(_ address: String, of device: RBDDevice) throws {
-        guard let mapping = device.mapping else { return }
+        try add(address, image: device.image, mapping: device.mapping)
+    }
+
+    func add(_ address: String, of mount: SharedMount) throws {
+        try add(address, image: mount.name, mapping: mount.mapping)
+    }
+
+    private func add(_ address: String, image: String, mapping: String?) throws {
+        guard let mapping else { return }
         try Folder.make(directory)
         try Folder.replace(
-            Self.name(of: address), in: directory, with: [Array("\(device.image) \(mapping)".utf8)],
+            Self.name(of: address), in: directory, with: [Array("\(image) \(mapping)".utf8)],
             calls: DiskCalls())
     }
 
@@ -30,13 +39,24 @@ struct ClientRecords: Sendable {
             let device: RBDDevice = RBDDevice(image: image, client: client)
             if device.hasDied { found.dead[image] = device.attachmentUID }
         }
+        for name in SharedMount.names {
+            let mount: SharedMount = SharedMount(name: name, files: client.files)
+            if mount.hasDied { found.dead[name] = mount.attachmentUID }
+        }
         found.abandoned = ImageLease.abandoned
+        // An OSD aborts if it is asked for its usage while it mounts its store.
+        if AdminSocket.ask(.osd, ["prefix": "status"])?["state"]?.string == "active" {
+            found.osdUsage = AdminSocket.ask(.osd, ["prefix": "bluestore bluefs device info"])
+                .flatMap { OSDUsage($0) }
+        }
         for name in (try? Folder.list(directory)) ?? [] where !name.hasByteSuffix(".tmp") {
             let text: String = (try? SystemFile.text(of: "\(directory)/\(name)")) ?? ""
             let words: [Substring] = text.splitBytes(separator: " ")
             guard words.count == 2 else { continue }
             let device: RBDDevice = RBDDevice(image: String(words[0]), client: client)
-            let isGone: Bool = device.mapping.map { $0 != words[1] } ?? (device.path == nil)
+            let mapping: String? =
+                device.mapping ?? SharedMount(name: device.image, files: client.files).mapping
+            let isGone: Bool = mapping.map { $0 != words[1] } ?? (device.path == nil)
             if isGone { found.gone.append(name.replacing("_", with: "/")) }
         }
         return found

@@ -11,6 +11,8 @@ struct ImageLease {
     let device: RBDDevice
     private let lock: File
 
+    var mount: SharedMount { SharedMount(name: device.image, files: device.client.files) }
+
     /// Where the command mounts it.
     var directory: String {
         "\(CephFiles.run)/\(device.image)" + (device.image.containsBytes(".") ? "" : ".import")
@@ -42,6 +44,8 @@ struct ImageLease {
 
     /// The kubelet may have mapped the image since an import was given up.
     func unmap() async throws {
+        // The kernel's client would wait for a Ceph that has cut it off.
+        if mount.directory == directory { try await mount.unmount(isForced: !mount.usesFUSE) }
         try await Mounts.unmount(directory)
         let own: String = String(decoding: try lock.read(), as: UTF8.self)
         if device.attachmentUID ?? own == own { try await device.unmap() }

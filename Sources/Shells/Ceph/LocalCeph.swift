@@ -16,7 +16,9 @@ struct LocalCeph: Sendable {
         (local.cluster, local.member, local.goal) = (files.cluster, files.member, files.goal)
         local.isConfigured = local.cluster.map(files.isConfigured) ?? false
         local.hasMonitor = CephFiles.exists(files.monitor)
-        local.hasRemains = CephFiles.exists(files.osd) || !RBDDevice.images.isEmpty
+        local.hasRemains =
+            CephFiles.exists(files.osd) || !(RBDDevice.images + SharedMount.names).isEmpty
+        local.lacksMetadataServer = Programs.path(of: "ceph-mds") == nil
         return local
     }
 
@@ -121,7 +123,9 @@ struct LocalCeph: Sendable {
 
     func eraseOSD() throws {
         try OSDDisk.erase(files)
-        for name in ["osd.keyring", "member.json"] { try FileTree.remove("\(files.root)/\(name)") }
+        for name in ["mds.keyring", "osd.keyring", "member.json"] {
+            try FileTree.remove("\(files.root)/\(name)")
+        }
     }
 
     private static func sync(_ directory: String) async throws {

@@ -37,14 +37,30 @@ package struct RBDDriver: BuiltInDriver {
             directory: point.isBlock ? nil : point.path())
     }
 
+    /// Nil unless the volume is a directory of CephFS.
+    private func directory(at point: CSIMountPoint) throws -> AttachedDirectory? {
+        guard SharedVolumes.isShared(point.handle) else { return nil }
+        let volume: AttachedVolume = try volume(at: point)
+        return AttachedDirectory(
+            image: point.handle, client: client, attachment: volume.attachment,
+            attachmentUID: volume.attachmentUID, directory: point.path())
+    }
+
     package func mount(_ call: CSICall) async throws {
         let volume: AttachedVolume = try volume(at: call.point)
-        guard ["", "ext4"].contains(call.fsType) else {
-            throw StorageError("replicated volumes have ext4; remove the fsType \(call.fsType)")
+        let shared: AttachedDirectory? = try directory(at: call.point)
+        let fsType: String = shared == nil ? "ext4" : SharedVolumes.fsType
+        guard ["", fsType].contains(call.fsType) else {
+            throw StorageError("this volume has the fsType \(fsType), not \(call.fsType)")
+        }
+        guard shared == nil || !call.point.isBlock else {
+            throw StorageError("a ReadWriteMany volume needs the volumeMode Filesystem")
         }
         guard let staging = call.staging else {
+            let options: [String] = call.mountFlags.filter { !$0.isEmpty }
             do {
-                return try await volume.open(mountOptions: call.mountFlags.filter { !$0.isEmpty })
+                if let shared { return try await shared.open(mountOptions: options) }
+                return try await volume.open(mountOptions: options)
             } catch {
                 // Not final, so that the kubelet unstages what may be mapped.
                 throw RuntimeError(.unavailable, "\(error)")
@@ -65,10 +81,16 @@ package struct RBDDriver: BuiltInDriver {
 
     package func unmount(_ point: CSIMountPoint) async throws {
         guard point.podUID == nil else { return try await Mounts.unmount(point.path()) }
-        try await volume(at: point).close()
+        if let shared = try directory(at: point) {
+            try await shared.close()
+        } else {
+            try await volume(at: point).close()
+        }
     }
 
     package func expand(_ call: CSICall) async throws {
+        // The metadata server tells its clients of a new quota.
+        guard !SharedVolumes.isShared(call.point.handle) else { return }
         let device: RBDDevice = try volume(at: call.point).device
         try await device.refreshSize()
         guard !call.point.isBlock else { return }

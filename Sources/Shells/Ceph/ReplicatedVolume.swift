@@ -3,7 +3,7 @@ import ClusterSetup
 import HostSystem
 import JSON
 package import NodeConfiguration
-import Objects
+package import Objects
 import ReplicatedStorage
 
 /// A replicated volume that this node reads or fills without a Pod. Bodies get the path of its
@@ -26,7 +26,7 @@ package struct ReplicatedVolume: Sendable {
     }
 
     /// That of the VolumeAttachment that keeps Pods away until the volume is filled.
-    var importKey: ObjectKey {
+    package var importKey: ObjectKey {
         ObjectKey(.volumeAttachments, name: VolumeAttachment.importName(ofVolume: name))
     }
 
@@ -62,51 +62,43 @@ package struct ReplicatedVolume: Sendable {
         throw StorageError("a backup, export or import of the PVC is running; wait for it")
     }
 
-    /// Through a clone, because ext4 must replay its journal. Removes what an interrupted run left.
+    /// Removes what an interrupted run left. It fails if the snapshot is dropped meanwhile.
     package func withSnapshot<Value>(_ body: (String) async throws -> Value) async throws -> Value {
         let lease: ImageLease = try await lease(PoolContents.clone(of: image))
-        let (clone, snapshot): (String, String) = (
-            lease.device.image, "\(image)@\(PoolContents.exportSnapshot)"
-        )
-        func removeClone() async throws {
-            try await client.remove(clone)
-            _ = try? await client.perform(.removeExportSnapshot(of: image))
-        }
+        var snapshot: ExportSnapshot = ExportSnapshot(of: image, lease: lease)
         try await lease.unmap()
-        try await removeClone()
+        try await snapshot.remove()
         let result: Value
         do {
-            try await client.rbd(["snap", "create", snapshot])
-            try await client.rbd(["clone", snapshot, clone])
-            let device: String = try await lease.device.map()
-            try Folder.make(lease.directory)
-            if !isBlock, try await !client.isNew(clone) {
-                try await execute(["mount", "-t", "ext4", "-o", "ro", device, lease.directory])
-            }
-            result = try await body(isBlock ? device : lease.directory)
-            // Fails if the clone was taken for an interrupted export's, and swept.
-            _ = try await client.size(of: clone)
+            result = try await body(snapshot.open(isBlock: isBlock))
+            guard try await snapshot.isIntact() else { throw ExportSnapshot.dropped }
         } catch {
+            let isIntact: Bool? = snapshot.wasMapped ? try? await snapshot.isIntact() : nil
             try? await lease.release()
-            try? await removeClone()
-            throw error
+            try? await snapshot.remove()
+            throw isIntact == false ? ExportSnapshot.dropped : error
         }
         try await lease.release()
-        try await removeClone()
+        // What was read is whole, and the coordinator sweeps what stays.
+        try? await snapshot.remove()
         return result
     }
 
-    /// Formats the volume, and has `body` write it. The VolumeAttachment stays for the caller to
+    /// Empties the volume, and has `body` write it. The VolumeAttachment stays for the caller to
     /// delete, also after a failure, so that no Pod starts on half of the data.
     ///
     /// - Parameter confirm: throws if the volume must not be written. It is called before the
     ///   volume is taken from another node's import, and again once this node holds it.
     package func fill(
-        confirm: (_ isAttached: Bool) async throws -> Void, _ body: (String) async throws -> Void
+        isRestore: Bool = false, confirm: (_ isAttached: Bool) async throws -> Void,
+        _ body: (String) async throws -> Void
     ) async throws {
         let attachment: VolumeAttachment = try await attach(confirm)
         let lease: ImageLease = try await lease(image)
         try lease.note(attachmentUID: attachment.uid)
+        if SharedVolumes.isShared(image) {
+            return try await fillDirectory(lease, under: attachment, isRestore: isRestore, body)
+        }
         let target: AttachedVolume = AttachedVolume(
             device: lease.device, attachment: importKey, attachmentUID: attachment.uid,
             directory: isBlock ? nil : lease.directory)
@@ -122,6 +114,32 @@ package struct ReplicatedVolume: Sendable {
         }
         try await target.close()
         try await lease.release()
+    }
+
+    private func fillDirectory(
+        _ lease: ImageLease, under attachment: VolumeAttachment, isRestore: Bool,
+        _ body: (String) async throws -> Void
+    ) async throws {
+        let target: AttachedDirectory = AttachedDirectory(
+            image: image, client: client, attachment: importKey, attachmentUID: attachment.uid,
+            directory: lease.directory)
+        do {
+            try Folder.make(lease.directory)
+            try await target.close()
+            // CephFS counts late. So the backup of a full volume holds more than its quota, and
+            // the files that were just removed may still count.
+            if isRestore { try await client.setQuota(of: image) { 2 * $0 + (1 << 30) } }
+            try await target.open(isEmptying: true)
+            try await body(lease.directory)
+            try await target.finish()
+        } catch {
+            _ = try? await target.close()
+            try? await lease.release()
+            try? await client.setQuota(of: image) { $0 }
+            throw error
+        }
+        try await lease.release()
+        try await client.setQuota(of: image) { $0 }
     }
 
     private func attach(_ confirm: (Bool) async throws -> Void) async throws -> VolumeAttachment {

@@ -190,6 +190,9 @@ package struct StorageAdministration: Sendable {
     package func stop(erasing: Bool) async throws {
         for image in ImageLease.abandoned { _ = try await client.perform(.releaseImage(image)) }
         for image in RBDDevice.images { try await RBDDevice(image: image, client: client).unmap() }
+        for name in SharedMount.names {
+            try await SharedMount(name: name, files: files).unmount(isForced: true)
+        }
         try await files.stopDaemons()
         if erasing { try await client.perform([.discardMonitor, .eraseOSD]) }
         guard files.member == nil else {

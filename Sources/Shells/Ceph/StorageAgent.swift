@@ -6,7 +6,7 @@ import JSON
 package import Logging
 package import NodeConfiguration
 import Objects
-package import ReplicatedStorage
+import ReplicatedStorage
 package import StoreViews
 
 /// Runs a daemon's ``StorageCore``: it gives it the daemon's view, and performs its effects.
@@ -82,13 +82,18 @@ package actor StorageAgent {
     }
 
     /// For `podmesh doctor`.
-    package static func problems(_ report: StorageReport?) -> [HostProblem] {
-        guard let report else { return [] }
+    package static func problems(_ view: DaemonView) -> [HostProblem] {
+        guard let report = view.report else { return [] }
         var texts: [String] = report.problems
         if case let missing = RBDDevice.missingPackages, !missing.isEmpty {
             texts.append(
                 "this node cannot mount replicated volumes; apt install --no-install-recommends "
                     + missing.joined(separator: " "))
+        }
+        if view.cluster?.isSharing == true, let missing = SharedMount.missingPackages.first {
+            texts.append(
+                "this node cannot mount ReadWriteMany volumes; apt install "
+                    + "--no-install-recommends \(missing)")
         }
         if report.freeBytes < report.capacityBytes / 10, report.health != .unavailable {
             texts.append(

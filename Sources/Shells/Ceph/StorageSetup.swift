@@ -10,21 +10,31 @@ package import ReplicatedStorage
 
 /// `podmesh storage enable`.
 extension StorageAdministration {
-    package func enable(on wanted: OSDDisk, asDefault: Bool) async throws {
+    package func enable(on wanted: OSDDisk, asDefault: Bool, classes: [String]) async throws {
         say("Checking this machine.")
         try checkMachine()
         let disk: OSDDisk = try await wanted.checked(files)
-        let classes: [StorageClass] = try await client.api.list()
-        if classes.contains(where: { $0.name == StorageCluster.className && !$0.isReplicated }) {
-            throw StorageError(
-                "the StorageClass \"replicated\" is another provisioner's; delete it")
-        }
+        let creations: [StorageAction] = try await creations(of: classes)
         let action: StorageAction = try await request().enable(
             on: disk, uuid: UUID().uuidString.lowercased(), asDefault: asDefault,
             version: Programs.version(of: "ceph-mon"))
-        try await carryOut([action], "the node is set up") { files.goal == nil }
+        try await carryOut(creations + [action], "the node is set up") { files.goal == nil }
         say("\(files.node) stores \(sizeText(disk.bytes)). Copies are built in the background.")
         if let missing = files.cluster?.missingProtection { say("Warning: \(missing).") }
+    }
+
+    /// For a cluster that has storage already. This node need not be a storage node.
+    package func serve(classes: [String]) async throws {
+        guard try await client.api.cluster() != nil else {
+            throw StorageError("replicated storage is off; add --size, such as 50Gi, or --device")
+        }
+        try await client.perform(creations(of: classes))
+        for name in classes { say("PVCs of the class \"\(name)\" get replicated volumes.") }
+    }
+
+    private func creations(of classes: [String]) async throws -> [StorageAction] {
+        try await ClassRequest.writes(serving: classes, among: client.api.list())
+            .map(StorageAction.write)
     }
 
     private func checkMachine() throws {

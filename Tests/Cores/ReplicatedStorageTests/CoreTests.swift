@@ -128,6 +128,34 @@ import Testing
             ])
     }
 
+    @Test mutating func `a shared volume's client is cut off after its lease, if another waits`() {
+        view.cluster?.isSharing = true
+        let source: JSON = ["driver": "rbd.podmesh.io", "volumeHandle": "cephfs-a"]
+        view.objects.volumes = [
+            PersistentVolume(["metadata": ["name": "pv"], "spec": ["csi": source]])
+        ]
+        view.objects.attachments = ["n3", "n1"].map {
+            var attachment = VolumeAttachment(
+                driver: StorageCluster.driver, handle: "cephfs-a", persistentVolume: "pv", node: $0)
+            attachment.metadata.json["annotations"] = ["podmesh.io/ceph-clients": .string($0)]
+            attachment.json["status"] = ["attached": true]
+            return attachment
+        }
+        let cut = StorageAction.write(.delete(view.objects.attachments[0].key, uid: ""))
+        (view.alive, view.lostClients) = (["n1", "n2"], ["n3"])
+        #expect(!actions(within: 3).contains(cut) && actions(within: 4).contains(cut))
+        view.objects.attachments.removeLast()
+        #expect(!actions().contains(cut))
+        // A metadata server that takes over waits for every client.
+        (view.lost, view.lostClients) = (["n0"], ["n0", "n3"])
+        #expect(actions().contains(cut) && actions().contains(.failMetadataServer(node: "n0")))
+        view.hasLeader = false
+        #expect(!actions().contains(cut))
+        view.hasLeader = true
+        view.objects.attachments[0].metadata.json["name"] = "import-pv"
+        #expect(actions().contains(.blocklist(client: "n3")))
+    }
+
     @Test mutating func `the death of an import's client leaves its attachment`() {
         clients.dead = ["disk": "uid"]
         view.objects.attachments = [

@@ -45,6 +45,23 @@ func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON
         #expect(state("udd").poolChanges.isEmpty)
     }
 
+    @Test func `the pools of CephFS count too, and a pool that the map lacks does not`() {
+        let pools: JSON = [
+            ["pool_name": "rbd", "size": 1, "min_size": 1, "pg_num": 1],
+            ["pool_name": "shared-data", "size": 2, "min_size": 2, "pg_num": 1],
+        ]
+        let map: JSON = ["osds": [["osd": 0, "up": 1]], "pools": pools, "pool_max": 2]
+        for group: JSON in ["2.0", "3.0"] {
+            var state = CephState(map: map, quorum: [:])
+            let clean: JSON = "Started/Primary/Active/Clean"
+            state.addGroups(
+                ["pgs": [["pg": "1.0", "currently": clean], ["pg": group, "currently": clean]]],
+                of: 0)
+            #expect(state.isSettled == (group == "2.0"))
+            #expect(state.poolChanges.first == .setPool("size", 1, pool: "shared-data"))
+        }
+    }
+
     @Test func `health follows the copies`() {
         let states = [state("uuu"), state("uud"), state("uuu", minSize: 1), nil]
         #expect(

@@ -75,6 +75,7 @@ extension PoolContents {
             case .growImage(let name, _): return "grow \(name)"
             case .removeImage(let name): return "remove \(name)"
             case .blocklist(let client): return "blocklist \(client)"
+            case .provideDirectory(let name, _): return "provide \(name)"
             case .warn(let warning): return warning.reason
             case .write(.patch(_, let patch, _)):
                 #expect(patch["metadata"]?["resourceVersion"] != nil)
@@ -136,10 +137,42 @@ extension PoolContents {
     }
 
     @Test mutating func `what is unsupported or unprotected gets an Event`() {
-        claim("a", "1Gi", mode: "ReadWriteMany")
+        claim("a", "1Gi", mode: "ReadOnlyMany")
         claim("b", "1Gi")
         #expect(
             plan(nodes: 2) == ["ProvisioningFailed", "create pvc-b", "write", "VolumeNotProtected"])
+    }
+
+    @Test mutating func `a shared volume waits for new servers, CephFS and a metadata server`() {
+        claim("a", "4Gi", mode: "ReadWriteMany")
+        objects.serverWithoutSharing = "n2"
+        #expect(plan() == ["ProvisioningFailed"])
+        objects.serverWithoutSharing = nil
+        #expect(plan() == ["createFileSystem", "patch"])
+        #expect(plan(["disk": 5 << 30]) == ["ProvisioningFailed"])
+        var cluster = StorageCluster.of(3)
+        cluster.isSharing = true
+        func shared() -> [String] {
+            words(VolumePlanner.tasks(objects, cluster, .of([:]), on: "n0"))
+        }
+        for name in ["n0", "n1"] { cluster[name]?.lacksMetadataServer = true }
+        #expect(shared() == ["provide cephfs-a", "create cephfs-a", "write"])
+        cluster["n2"]?.lacksMetadataServer = true
+        #expect(shared() == ["ProvisioningFailed"])
+        objects.claims[0].json["spec"]?["volumeMode"] = "Block"
+        #expect(plan() == ["ProvisioningFailed"] && shared() == ["ProvisioningFailed", "patch"])
+    }
+
+    @Test mutating func `Pods share a volume with each other, but not with an import`() {
+        objects.volumes[0].json["spec"]?["csi"]?["volumeHandle"] = "cephfs-a"
+        let pods = [attachment(on: "n0", client: "first"), attachment(on: "n1")]
+        objects.attachments = pods
+        #expect(words(AttachmentPlanner.tasks(objects)) == ["attach"])
+        for index in pods.indices {
+            objects.attachments = pods
+            objects.attachments[index].metadata.json["name"] = "import-pv"
+            #expect(words(AttachmentPlanner.tasks(objects)) == ["patch"])
+        }
     }
 
     @Test(arguments: ["Delete", "Retain"] as [JSON])

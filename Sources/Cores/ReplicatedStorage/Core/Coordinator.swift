@@ -17,6 +17,7 @@ struct Coordinator: Sendable {
     /// The sizes that tasks have asked for since the listing began, which it may not show.
     private var reserved: [String: Int64] = [:]
     private var sweeper: Sweeper = Sweeper()
+    private var fence: SharedClientFence = SharedClientFence()
     /// Something in the pool needs a closer look, though no object asks for one.
     private var isListingNeeded: Bool = false
     private var trimmedEpoch: Int64 = 0
@@ -30,6 +31,7 @@ struct Coordinator: Sendable {
         if old.cluster?.fsid != new.cluster?.fsid { trimmedEpoch = 0 }
         // Not at once: the failover needs the CPU more.
         if old.lost != new.lost { reportDue = now + .seconds(10) }
+        if old.lostClients != new.lostClients { attachmentsDue = now }
         if old.objects.version != new.objects.version { (attachmentsDue, volumesDue) = (now, now) }
     }
 
@@ -42,12 +44,16 @@ struct Coordinator: Sendable {
                 runner.plan([], for: source, at: now)
             }
             (attachmentsDue, volumesDue) = (now, now)
+            // Without a leader, this node may be the one that is cut off.
+            fence = SharedClientFence()
             return
         }
         if attachmentsDue <= now {
-            let tasks: [StorageTask] = AttachmentPlanner.tasks(view.objects)
+            let tasks: [StorageTask] =
+                fence.tasks(view, at: now) + AttachmentPlanner.tasks(view.objects)
             runner.plan(tasks, for: .attachments, at: now)
             attachmentsDue = tasks.isEmpty ? .distantFuture : now + .seconds(1)
+            attachmentsDue = min(attachmentsDue, fence.deadline(after: now))
         }
         if volumesDue <= now, !runner.isBusy(.listing) {
             volumesDue = .distantFuture
@@ -123,6 +129,7 @@ struct Coordinator: Sendable {
         if let pool = state.pool, !pool.leftovers.isEmpty || pool.volumes != view.objects.images {
             (isListingNeeded, volumesDue) = (true, min(volumesDue, now))
         }
+        if cluster.isSharing { (fence.blocklist, attachmentsDue) = (state.blocklist, now) }
         actions += state.poolChanges
         if state.isWhole, state.epoch >= trimmedEpoch + Self.epochsPerTrim {
             actions.append(.trimMaps(epoch: state.epoch))

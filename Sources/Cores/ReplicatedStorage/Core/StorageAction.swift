@@ -18,6 +18,8 @@ package enum StorageAction: Sendable, Equatable {
     /// Also finds out which of the other images were never used. It responds only when the node's
     /// view of the API is as new as the list.
     case listImages(known: Set<String>)
+    /// The pool's contents alone, which needs no API.
+    case listSnapshots
 
     /// A patch is a JSON merge patch. To create what exists, or delete what does not, succeeds.
     case write(ObjectWrite)
@@ -55,7 +57,7 @@ package enum StorageAction: Sendable, Equatable {
     case holdDown(osd: Int64)
     case purge(osd: Int64)
     case createPool
-    case setPool(String, Int)
+    case setPool(String, Int, pool: String = "rbd")
     case requireRelease(String)
     /// Lets the monitors drop the OSD maps before this one. They always keep the last 500.
     case trimMaps(epoch: Int64)
@@ -68,7 +70,22 @@ package enum StorageAction: Sendable, Equatable {
     case renameImage(String, to: String)
     case growImage(String, bytes: Int64)
     case removeImage(String)
+    /// For a shared volume, first that of its directory.
     case removeExportSnapshot(of: String)
+    /// Blocklists the clients of a temporary image for an hour.
+    case evictWatchers(of: String)
+    /// The same for the CephFS clients of these nodes' exports and backups.
+    case evictSnapshotReaders(nodes: [String])
+
+    // Shared volumes.
+    /// With its pools, which get as many copies as that of the images has.
+    case createFileSystem
+    /// A standby takes over. One that still runs becomes a standby itself.
+    case failMetadataServer(node: String)
+    /// Creates it, and raises its quota to this size.
+    case provideDirectory(String, bytes: Int64)
+    /// With its snapshots and its key. Does nothing unless its image exists.
+    case removeDirectory(String)
 
     // This node's clients.
     /// Unmounts and unmaps what an interrupted export or import has left of this image.
@@ -77,6 +94,7 @@ package enum StorageAction: Sendable, Equatable {
 }
 
 package enum CephDaemon: String, Sendable, CaseIterable {
+    case metadataServer = "mds"
     case osd
     case monitor = "mon"
 }

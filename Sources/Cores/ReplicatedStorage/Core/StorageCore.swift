@@ -26,6 +26,10 @@ package struct StorageView: Sendable {
     /// A node whose daemon restarts is neither alive nor lost.
     package var alive: Set<String> = []
     package var lost: Set<String> = []
+    /// All nodes that are lost, whether they store or not; empty without shared volumes.
+    package var lostClients: Set<String> = []
+    /// How long a node's fencing lease lasts.
+    package var lease: Span = Fencing().lease
     package var objects: StorageObjects = StorageObjects()
 
     package init() {}
@@ -43,6 +47,8 @@ package struct StorageObjects: Sendable {
     package var volumes: [PersistentVolume] = []
     package var classes: [StorageClass] = []
     package var attachments: [VolumeAttachment] = []
+    /// A server that would misjudge CephFS's pools; looked for only while a PVC waits for them.
+    package var serverWithoutSharing: String?
 
     package init() {}
 }
@@ -59,6 +65,8 @@ package struct StorageCore: Sendable {
     private var member: MemberLoop
     private var clients: ClientPlanner
     private var coordinator: Coordinator
+    private var snapshots: SnapshotGuard
+    private var readers: SnapshotReaderFence = SnapshotReaderFence()
     private var relay: VerdictRelay = VerdictRelay()
     package private(set) var deadline: Instant?
 
@@ -67,6 +75,7 @@ package struct StorageCore: Sendable {
         member = MemberLoop(node: node, address: address)
         clients = ClientPlanner(node: node)
         coordinator = Coordinator(node: node)
+        snapshots = SnapshotGuard(node: node)
     }
 
     package mutating func step(
@@ -89,10 +98,12 @@ package struct StorageCore: Sendable {
         if view.cluster != nil, !runner.isBusy(.clients), let task = clients.begin(at: now) {
             runner.start(task, &out)
         }
+        for task in readers.tasks(view, on: node, at: now) { runner.start(task, &out) }
         coordinator.advance(view, &runner, at: now, &out)
         coordinator.noteStarted(runner.startBacklog(&out))
         // What is due and has not begun waits for a result, or for another view.
-        deadline = (coordinator.deadlines + [member.due, clients.due]).filter { $0 > now }.min()
+        deadline = (coordinator.deadlines + readers.deadlines + [member.due, clients.due])
+            .filter { $0 > now }.min()
     }
 
     private mutating func relayVerdicts(_ out: inout Outbox<StorageEffect>) {
@@ -101,6 +112,9 @@ package struct StorageCore: Sendable {
         guard !osds.isEmpty else { return }
         out.append(.log("marking the OSDs of lost nodes down: \(osds)"))
         runner.start(StorageTask(.verdict, [.markDown(osds: osds)]), &out)
+        for member in cluster.members where cluster.isSharing && osds.contains(member.osd) {
+            runner.start(StorageTask(.verdict, [.failMetadataServer(node: member.name)]), &out)
+        }
     }
 
     private mutating func onEnded(
@@ -114,6 +128,13 @@ package struct StorageCore: Sendable {
         switch result {
         case .success(.clients(let found)):
             runner.plan(clients.tasks(found, view, at: now), for: .clients, at: now)
+            if let look = snapshots.onUsage(found.osdUsage, at: now), !runner.isBusy(look.lane) {
+                runner.start(look, &out)
+            }
+        case .success(.images(let pool)) where task.lane == .snapshots:
+            for drop in snapshots.tasks(pool) where !runner.isBusy(drop.lane) {
+                runner.start(drop, &out)
+            }
         case .failure(let error) where !error.isConflict:
             out.append(.log(error.description, isError: true))
         default: break

@@ -1,3 +1,4 @@
+import Base
 import Objects
 import Store
 package import StoreViews
@@ -26,6 +27,8 @@ package struct StorageReader: Sendable {
         view.alive = daemon.alive
         view.lost = daemon.lost.intersection(
             view.cluster?.members.flatMap { [$0.name, $0.remover] } ?? [])
+        view.lostClients = view.cluster?.isSharing == true ? daemon.lost : []
+        view.lease = daemon.lease
         guard view.cluster != nil else { return view }
         let report: Document? = snapshot[StorageReport.key]
         if exchange(&reportVersion, with: report?.modRevision) != reportVersion {
@@ -36,12 +39,23 @@ package struct StorageReader: Sendable {
             [.storageClasses, .volumeAttachments]
             + (isCoordinator ? [.persistentVolumeClaims, .persistentVolumes] : [])
         let newest: [Revision] = resources.flatMap(snapshot.documents).map(\.modRevision)
-        guard exchange(&objectVersions, with: newest) != newest else { return view }
+        guard exchange(&objectVersions, with: newest) != newest else {
+            if view.objects.serverWithoutSharing != nil { findServerWithoutSharing(snapshot) }
+            return view
+        }
         view.objects.version += 1
         (view.objects.classes, view.objects.attachments) = (snapshot.all(), snapshot.all())
         (view.objects.claims, view.objects.volumes) =
             isCoordinator ? (snapshot.all(), snapshot.all()) : ([], [])
+        findServerWithoutSharing(snapshot)
         return view
+    }
+
+    private mutating func findServerWithoutSharing(_ snapshot: Snapshot) {
+        let isAsked: Bool = view.objects.claims.contains { $0.awaitsProvisioning && $0.isShared }
+        let nodes: [Node] = isAsked ? snapshot.all() : []
+        view.objects.serverWithoutSharing =
+            nodes.first { !$0.isWorker && !$0.release.supports(.sharedVolumes) }?.name
     }
 }
 

@@ -94,10 +94,13 @@ extension StorageTask {
     /// Tasks of a kind share their slots, so that a deletion never delays a failover.
     fileprivate var kind: String? {
         switch lane {
+        // These hang while no metadata server runs.
+        case .image(let name) where SharedVolumes.isShared(name):
+            "shared \(failure?.reason ?? "sweep")"
         case .attachment, .image: failure?.reason ?? "sweep"
         case .client: "client"
         case .warning: "warning"
-        case .member, .clients, .report, .upkeep, .listing, .verdict: nil
+        case .member, .clients, .report, .upkeep, .listing, .verdict, .snapshots, .snapshot: nil
         }
     }
 }

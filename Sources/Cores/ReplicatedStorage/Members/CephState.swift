@@ -29,8 +29,9 @@ package struct CephState: Sendable {
     package private(set) var osds: [OSD]
     let epoch: Int64
     let hasPool: Bool
-    let size: Int
-    let minSize: Int
+    private let pools: [(name: String, size: Int, minSize: Int)]
+    private let lastPoolNumber: Int64
+    package let blocklist: Set<String>
     let quorum: [String]
     /// Their addresses by name.
     let monitors: [String: String]
@@ -54,11 +55,15 @@ package struct CephState: Sendable {
                 hasBeenUp: $0["up_from"] != 0)
         }
         epoch = map["epoch"]?.integer ?? 0
-        let pool: JSON? = map["pools"]?.array?.first
-        hasPool = pool != nil
-        size = Int(pool?["size"]?.integer ?? 0)
-        minSize = Int(pool?["min_size"]?.integer ?? 0)
-        groupCount = Int(pool?["pg_num"]?.integer ?? 1)
+        let listed: [JSON] = map["pools"]?.array ?? []
+        hasPool = !listed.isEmpty
+        pools = listed.map { pool in
+            let size: Int = Int(pool["size"]?.integer ?? 0)
+            return (pool["pool_name"]?.string ?? "rbd", size, Int(pool["min_size"]?.integer ?? 0))
+        }
+        lastPoolNumber = map["pool_max"]?.integer ?? .max
+        blocklist = Set(map["blocklist"].stringMap.keys)
+        groupCount = max(1, listed.map { Int($0["pg_num"]?.integer ?? 1) }.reduce(0, +))
         unsettledGroups = groupCount
         isRemapping = map["pg_temp"]?.array?.isEmpty == false
         quorum = status["quorum_names"].strings
@@ -81,9 +86,13 @@ package struct CephState: Sendable {
 
     /// Takes an OSD's `dump_pgstate_history`: without a manager, nobody else knows this.
     package mutating func addGroups(_ history: JSON, of number: Int64) {
-        guard let groups = history["pgs"]?.array,
+        guard let all = history["pgs"]?.array,
             let index = osds.firstIndex(where: { $0.number == number })
         else { return }
+        // Those of a pool that is newer than the map must not make up for missing ones.
+        let groups: [JSON] = all.filter {
+            Int64(($0["pg"]?.string ?? "").prefix(beforeByte: ".")) ?? 0 <= lastPoolNumber
+        }
         unsettledGroups -= groups.count { $0["currently"] == "Started/Primary/Active/Clean" }
         osds[index].groups = Set(
             groups.filter { $0["currently"]?.string?.hasBytePrefix("Started/ToDelete") != true }
@@ -133,17 +142,23 @@ package struct CephState: Sendable {
         return !hasPool || Set(others.flatMap { $0.groups ?? [] }).count >= groupCount
     }
 
-    /// The pool's settings to change, in order. A write needs two copies as soon as there are two:
+    /// The pools' settings to change, in order. A write needs two copies as soon as there are two:
     /// any sooner would stall the volumes until the second is built.
     package var poolChanges: [StorageAction] {
         let wanted: Int = min(StorageCluster.copies, osds.count(where: \.hasBeenUp))
-        guard hasPool, wanted > 0 else { return [] }
-        // Ceph resets min_size with the size.
-        guard size == wanted else {
-            return [.setPool("size", wanted), .setPool("min_size", min(minSize, wanted))]
+        guard wanted > 0 else { return [] }
+        let own: [String] = ["rbd", SharedVolumes.metadataPool, SharedVolumes.dataPool]
+        return pools.filter { own.contains($0.name) }.flatMap { name, size, minSize in
+            // Ceph resets min_size with the size.
+            guard size == wanted else {
+                return [
+                    StorageAction.setPool("size", wanted, pool: name),
+                    .setPool("min_size", min(minSize, wanted), pool: name),
+                ]
+            }
+            let isDue: Bool = minSize < min(2, size) && isAtRest && osds.count(where: \.isUp) > 1
+            return isDue ? [.setPool("min_size", 2, pool: name)] : []
         }
-        let isDue: Bool = minSize < min(2, size) && isAtRest && osds.count(where: \.isUp) > 1
-        return isDue ? [.setPool("min_size", 2)] : []
     }
 
     /// - Parameter isForced: accepts fewer copies, but never none.

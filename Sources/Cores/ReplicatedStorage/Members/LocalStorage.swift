@@ -68,6 +68,8 @@ package struct LocalStorage: Sendable {
     package var monitors: [String: String]?
     package var isInQuorum: Bool = false
     package var running: Set<CephDaemon> = []
+    /// The package `ceph-mds` is not installed.
+    package var lacksMetadataServer: Bool = false
     /// Since its OSD started.
     package var readErrors: Int64 = 0
     /// An OSD's directory or a mapped image.

@@ -29,7 +29,9 @@ extension MemberPlanner {
         guard state.quorum.contains(member.name) else {
             throw .wait("waiting for the monitor to join; see /var/log/podmesh-ceph-mon.log")
         }
-        let writes: [ObjectWrite] = StorageCluster.classObjects + (asDefault ? defaultWrites : [])
+        let writes: [ObjectWrite] =
+            StorageCluster.classObjects(named: StorageCluster.className)
+            + (asDefault ? defaultWrites : [])
         throw .run(
             "Creating the StorageClass.",
             writes.map(StorageAction.write) + state.poolChanges

@@ -72,7 +72,12 @@ struct MemberPlanner: Sendable {
         return state
     }
 
-    var erasure: [StorageAction] { [.stop(.osd), .stop(.monitor), .discardMonitor, .eraseOSD] }
+    private var stops: [StorageAction] {
+        (local.running.contains(.metadataServer) ? [.stop(.metadataServer)] : [])
+            + [.stop(.osd), .stop(.monitor)]
+    }
+
+    var erasure: [StorageAction] { stops + [.discardMonitor, .eraseOSD] }
 
     private func configure() throws(MemberStep) {
         if let stored, local.member != nil, local.cluster?.fsid ?? stored.fsid != stored.fsid {
@@ -92,8 +97,7 @@ struct MemberPlanner: Sendable {
         }
         if var member = local.member, member.address != address {
             member.address = address
-            throw .run(
-                "Moving Ceph to \(address).", [.stop(.osd), .stop(.monitor), .saveMember(member)])
+            throw .run("Moving Ceph to \(address).", stops + [.saveMember(member)])
         }
     }
 
@@ -106,7 +110,7 @@ struct MemberPlanner: Sendable {
         }
         let erase: MemberStep = .run("Erasing the node's storage.", erasure)
         if isOff, !local.running.isEmpty {
-            throw .run("Stopping Ceph: this node was removed.", [.stop(.osd), .stop(.monitor)])
+            throw .run("Stopping Ceph: this node was removed.", stops)
         }
         guard view.isCurrent, goal != .idle else { return }
         if goal?.isLeave == true {
@@ -140,8 +144,14 @@ struct MemberPlanner: Sendable {
     private func supervise() throws(MemberStep) {
         guard mayStart, !isOff, let member = local.member else { return }
         let canBind: Bool = local.monitors?[member.name] ?? address == address
-        let daemons: [CephDaemon] =
+        var daemons: [CephDaemon] =
             (member.hasOSD ? [.osd] : []) + (local.hasMonitor && canBind ? [.monitor] : [])
+        if local.cluster?.isSharing == true {
+            // It gets its key from the monitors.
+            if local.isInQuorum, !local.lacksMetadataServer { daemons.append(.metadataServer) }
+        } else if local.running.contains(.metadataServer) {
+            throw .run("Stopping the metadata server.", [.stop(.metadataServer)])
+        }
         let missing: [CephDaemon] = daemons.filter { !local.running.contains($0) }
         if !missing.isEmpty { throw .start(missing) }
     }
@@ -176,16 +186,21 @@ struct MemberPlanner: Sendable {
             }
         default: break
         }
+        member.lacksMetadataServer = stored.isSharing && local.lacksMetadataServer
         guard member != record else { return }
         if member.readErrors > record.readErrors, let message = member.diskProblem {
-            let subject: ObjectKey = ObjectKey(.nodes, name: node)
+            actions.append(warning("StorageDiskErrors", message))
+        }
+        if member.lacksMetadataServer, !record.lacksMetadataServer {
             actions.append(
-                .warn(
-                    StorageWarning(
-                        subject: subject, uid: node, reason: "StorageDiskErrors", message: message))
-            )
+                warning("StoragePackageMissing", "ReadWriteMany volumes need the package ceph-mds"))
         }
         throw .run("Updating the node's record.", actions + [.write(stored.write([member]))])
+    }
+
+    private func warning(_ reason: String, _ message: String) -> StorageAction {
+        let subject: ObjectKey = ObjectKey(.nodes, name: node)
+        return .warn(StorageWarning(subject: subject, uid: node, reason: reason, message: message))
     }
 
     /// Brings a monitor back whose map keeps it out of the quorum.

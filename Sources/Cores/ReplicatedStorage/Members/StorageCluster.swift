@@ -20,6 +20,8 @@ package struct StorageCluster: Sendable, Equatable {
     package let founder: String
     /// By name.
     package private(set) var members: [StorageMember] = []
+    /// Whether the members run metadata servers, for ``SharedVolumes``.
+    package var isSharing: Bool = false
     /// The Secret's resourceVersion and UID; empty in a node's own copy.
     private(set) var version: String = ""
     private(set) var uid: String = ""
@@ -44,6 +46,7 @@ package struct StorageCluster: Sendable, Equatable {
         self.init(fsid: fsid, monitorKey: monitorKey, adminKey: adminKey, founder: founder)
         let metadata: ObjectMeta = ObjectMeta(secret["metadata"] ?? [:])
         (version, uid) = (metadata.resourceVersion, metadata.uid)
+        isSharing = data["sharing"] != nil
         for (key, bytes) in data where key.hasBytePrefix("member.") {
             guard let member = (try? JSON(parsing: bytes)).flatMap({ StorageMember($0) }) else {
                 continue
@@ -56,6 +59,7 @@ package struct StorageCluster: Sendable, Equatable {
     package static func == (left: StorageCluster, right: StorageCluster) -> Bool {
         (left.fsid, left.monitorKey, left.adminKey, left.founder, left.members)
             == (right.fsid, right.monitorKey, right.adminKey, right.founder, right.members)
+            && left.isSharing == right.isSharing
     }
 
     package subscript(name: String) -> StorageMember? {
@@ -75,7 +79,15 @@ package struct StorageCluster: Sendable, Equatable {
         for (name, text) in fields + members.map({ ("member.\($0.name)", $0.json.text) }) {
             secret[path: ["data", name]] = .string(Base64.encode(Array(text.utf8)))
         }
+        if isSharing { secret[path: ["data", "sharing"]] = Self.sharingMark }
         return secret
+    }
+
+    private static let sharingMark: JSON = .string(Base64.encode(Array("true".utf8)))
+
+    func write(isSharing: Bool) -> ObjectWrite {
+        let data: JSON = ["sharing": isSharing ? Self.sharingMark : .null]
+        return .patch(Self.key, ["metadata": ["resourceVersion": .string(version)], "data": data])
     }
 
     /// Stores and removes members, unless the Secret has changed since it was read.
@@ -134,10 +146,10 @@ package struct StorageCluster: Sendable, Equatable {
     package static let classKey: ObjectKey = ObjectKey(.storageClasses, name: className)
     package static let driverKey: ObjectKey = ObjectKey(.csiDrivers, name: driver)
 
-    static var classObjects: [ObjectWrite] {
+    static func classObjects(named name: String) -> [ObjectWrite] {
         var csi: JSON = driverKey.emptyObject
         csi["spec"] = ["attachRequired": true, "fsGroupPolicy": "File"]
-        var storageClass: JSON = classKey.emptyObject
+        var storageClass: JSON = ObjectKey(.storageClasses, name: name).emptyObject
         storageClass["provisioner"] = .string(driver)
         storageClass["allowVolumeExpansion"] = true
         return [.create(.csiDrivers, csi), .create(.storageClasses, storageClass)]

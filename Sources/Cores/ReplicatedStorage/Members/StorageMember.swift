@@ -24,6 +24,8 @@ package struct StorageMember: Sendable, Equatable {
     package var device: String = ""
     /// The most reads that have failed or returned wrong bytes in one run of its OSD.
     package var readErrors: Int64 = 0
+    /// Shared volumes need the package `ceph-mds`, and the node does not have it.
+    package var lacksMetadataServer: Bool = false
     package var removal: Stage?
     /// The node that carries the removal out, while it is alive.
     package var remover: String = ""
@@ -42,6 +44,7 @@ package struct StorageMember: Sendable, Equatable {
         self.init(name: name.text, address: "\(address)", uuid: uuid, osd: osd, bytes: bytes)
         device = json["device"]?.string ?? ""
         readErrors = json["readErrors"]?.integer ?? 0
+        lacksMetadataServer = json["lacksMetadataServer"] == true
         removal = json["removal"]?.string.flatMap(Stage.init)
         remover = json["remover"]?.string ?? ""
     }
@@ -53,6 +56,7 @@ package struct StorageMember: Sendable, Equatable {
         ]
         if !device.isEmpty { json["device"] = .string(device) }
         if readErrors > 0 { json["readErrors"] = .integer(readErrors) }
+        if lacksMetadataServer { json["lacksMetadataServer"] = true }
         if let removal {
             json["removal"] = .string(removal.rawValue)
             json["remover"] = .string(remover)

@@ -8,7 +8,8 @@ package import Objects
 ///                                      └──deleted meanwhile──► client blocklisted ──► gone
 ///
 /// Invariants:
-/// 1. An image has at most one VolumeAttachment that is attached.
+/// 1. An image has at most one VolumeAttachment that is attached. A shared volume may have
+///    several, unless one of them is an import's.
 /// 2. A client writes only after its address is in that VolumeAttachment, with a finalizer.
 /// 3. An address leaves it only when the client has unmapped the image, or is blocklisted.
 package enum AttachmentPlanner {
@@ -34,7 +35,10 @@ package enum AttachmentPlanner {
             guard let image = images[attachment.persistentVolumeName] else {
                 return reject(attachment, "its volumeHandle is no valid RBD image name")
             }
-            let all: [VolumeAttachment] = rivals[image] ?? []
+            let all: [VolumeAttachment] = (rivals[image] ?? []).filter {
+                !SharedVolumes.isShared(image) || $0.uid == attachment.uid || $0.isImport
+                    || attachment.isImport
+            }
             if let holder = all.first(where: \.isAttached) {
                 return reject(attachment, held(by: holder))
             }
@@ -86,6 +90,12 @@ package enum AttachmentPlanner {
         let earlier: [String] = clients(of: attachment)
         return blocklist(earlier) + [.write(record(own, in: attachment))]
             + blocklist(before.filter { !earlier.contains($0) })
+    }
+
+    /// Cuts the recorded clients off, and leaves the attachment.
+    package static func revocation(of attachment: VolumeAttachment) -> [StorageAction] {
+        let earlier: [String] = clients(of: attachment)
+        return earlier.isEmpty ? [] : blocklist(earlier) + [.write(record([], in: attachment))]
     }
 
     /// None says that the node has unmapped the image.

@@ -3,12 +3,14 @@ import Objects
 
 /// The Ceph clients of one node that need attention.
 package struct LocalClients: Sendable {
-    /// Open volumes whose `qemu-storage-daemon` does not run: VolumeAttachments' UIDs by image.
+    /// Open volumes whose client process does not run: VolumeAttachments' UIDs by image.
     package var dead: [String: String] = [:]
     /// Images that an export or import has mapped, which no longer runs.
     package var abandoned: [String] = []
     /// The addresses of this node's own clients that have been unmapped, or ended with a reboot.
     package var gone: [String] = []
+    /// Of this node's OSD. It comes with this look because no long task delays that.
+    package var osdUsage: OSDUsage?
 
     package init() {}
 }
@@ -48,9 +50,11 @@ struct ClientPlanner: Sendable {
             guard let attachment = view.objects.attachments.first(where: { $0.uid == uid }),
                 attachment.hasDerivedName, !attachment.isBeingDeleted
             else { continue }
+            let program: String =
+                SharedVolumes.isShared(image) ? "ceph-fuse" : "qemu-storage-daemon"
             let warning: StorageWarning = attachment.warning(
                 "VolumeClientDied",
-                "the qemu-storage-daemon of \(image) on \(node) has died; the volume's Pods are "
+                "the \(program) of \(image) on \(node) has died; the volume's Pods are "
                     + "stopped, and it is mounted anew")
             let detach: ObjectWrite = .delete(attachment.key, uid: uid)
             tasks.append(StorageTask(.client(image), [.warn(warning), .write(detach)]))

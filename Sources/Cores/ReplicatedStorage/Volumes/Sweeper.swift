@@ -31,7 +31,8 @@ struct Sweeper: Sendable {
             }
         }
         let wanted: Set<String> = objects.images.union(objects.claims.map(\.imageName))
-        for image in pool.unused.subtracting(wanted) where image.hasBytePrefix("pvc-") {
+        for image in pool.unused.subtracting(wanted)
+        where image.hasBytePrefix("pvc-") || SharedVolumes.isShared(image) {
             // As a draft, it is swept also if its removal is cut off.
             let draft: String = PoolContents.draft(of: image, on: "unclaimed")
             idle[image] = [.renameImage(image, to: draft), .removeImage(draft)]

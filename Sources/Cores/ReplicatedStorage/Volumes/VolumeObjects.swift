@@ -22,8 +22,8 @@ package struct VolumeClaim: KubernetesObject {
         return ((bytes - 1) >> 20 + 1) << 20
     }
 
-    /// Of the image and the PersistentVolume that are provisioned for it.
-    var imageName: String { "pvc-\(uid)" }
+    /// Of the image that is provisioned for it.
+    package var imageName: String { (isShared ? SharedVolumes.prefix : "pvc-") + uid }
     package var title: String { "\(namespace)/\(name)" }
 
     package var restoreHold: RestoreHold? { RestoreHold(of: json) }

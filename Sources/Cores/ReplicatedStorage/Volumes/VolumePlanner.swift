@@ -15,6 +15,8 @@ package struct VolumePlanner {
     private let pool: PoolContents
     private let node: String
     private var allocations: [String: Int64]
+    /// A ReadWriteMany PVC that fits, and so needs the metadata servers.
+    private var newShared: VolumeClaim?
 
     /// Whether the objects ask for anything, so that the pool is worth listing.
     static func hasWork(_ objects: StorageObjects, _ cluster: StorageCluster) -> Bool {
@@ -42,6 +44,12 @@ package struct VolumePlanner {
                 tasks.append(planner.provision(claim))
             }
         }
+        let hasShared: Bool = objects.images.union(pool.volumes)
+            .contains(where: SharedVolumes.isShared)
+        tasks.append(
+            SharedVolumes.task(
+                isWanted: hasShared || planner.newShared != nil, cluster,
+                or: planner.newShared?.warning("ProvisioningFailed")))
         let lost: [StorageTask] = objects.claims(missingFrom: pool, expected: expected).map {
             StorageTask($0.warning("VolumeDataLost", $0.lossProblem))
         }
@@ -62,13 +70,17 @@ package struct VolumePlanner {
 
     /// Under another name until it is marked, so that no image in use is ever marked as new.
     private func creation(of image: String, bytes: Int64) -> [StorageAction] {
-        guard !pool.volumes.contains(image) else {
-            // An earlier attempt may have been for a smaller request.
-            return bytes > pool.sizes[image] ?? 0 ? [.growImage(image, bytes: bytes)] : []
-        }
+        // An earlier attempt may have been for a smaller request.
+        guard !pool.volumes.contains(image) else { return growth(of: image, bytes: bytes) }
         let draft: String = PoolContents.draft(of: image, on: node)
         return (pool.leftovers[draft] == nil ? [] : [.removeImage(draft)])
+            + SharedVolumes.provision(image, bytes: bytes)
             + [.createImage(draft, bytes: bytes), .renameImage(draft, to: image)]
+    }
+
+    private func growth(of image: String, bytes: Int64) -> [StorageAction] {
+        (bytes > pool.sizes[image] ?? 0 ? [.growImage(image, bytes: bytes)] : [])
+            + SharedVolumes.provision(image, bytes: bytes)
     }
 
     private mutating func replace(_ volume: PersistentVolume, for claim: VolumeClaim)
@@ -86,9 +98,15 @@ package struct VolumePlanner {
             .image(image), or: claim.warning(failure), creation(of: image, bytes: volume.bytes))
     }
 
-    private static func unsupported(_ claim: VolumeClaim, _ storage: StorageClass) -> String? {
-        if let mode = claim.accessModes.first(where: { !$0.hasBytePrefix("ReadWriteOnce") }) {
-            return "replicated volumes do not support \(mode); use ReadWriteOnce, or NFS"
+    private func unsupported(_ claim: VolumeClaim, _ storage: StorageClass) -> String? {
+        if !claim.isShared, claim.accessModes.contains("ReadOnlyMany") {
+            return "replicated volumes support ReadOnlyMany only together with ReadWriteMany"
+        }
+        if claim.isShared, claim.isBlock {
+            return "a replicated ReadWriteMany volume needs the volumeMode Filesystem"
+        }
+        if claim.isShared, let server = objects.serverWithoutSharing {
+            return "ReadWriteMany needs podmesh 0.17.0 on every server; upgrade \(server)"
         }
         let fields: [String] = ["dataSource", "dataSourceRef", "selector"]
         if let field = fields.first(where: { claim.spec[$0] != nil }) {
@@ -107,10 +125,17 @@ package struct VolumePlanner {
         }
         let (name, bytes): (String, Int64) = (claim.imageName, claim.requestedBytes)
         let failure: String = "ProvisioningFailed"
-        if let message = Self.unsupported(claim, storage) ?? allocate(name, bytes: bytes) {
+        if let message = unsupported(claim, storage) ?? allocate(name, bytes: bytes) {
             return StorageTask(claim.warning(failure, message))
         }
-        var volume: JSON = ObjectKey(.persistentVolumes, name: name).emptyObject
+        if claim.isShared {
+            newShared = claim
+            guard cluster.isSharing else { return nil }
+            if cluster.metadataServerCount == 0, let message = cluster.missingMetadataServers {
+                return StorageTask(claim.warning(failure, message))
+            }
+        }
+        var volume: JSON = ObjectKey(.persistentVolumes, name: "pvc-\(claim.uid)").emptyObject
         let driver: JSON = .string(StorageCluster.driver)
         volume["metadata"]?["annotations"] = [LocalProvisioner.provisionedBy: driver]
         volume["metadata"]?["finalizers"] = [.string(StorageTask.finalizer)]
@@ -122,6 +147,7 @@ package struct VolumePlanner {
             "volumeMode": claim.isBlock ? "Block" : "Filesystem",
             "csi": ["driver": driver, "volumeHandle": .string(name)],
         ]
+        if claim.isShared { volume["spec"]?["csi"]?["fsType"] = .string(SharedVolumes.fsType) }
         volume["spec"]?["claimRef"] = [
             "apiVersion": "v1", "kind": "PersistentVolumeClaim", "uid": .string(claim.uid),
             "namespace": .string(claim.namespace), "name": .string(claim.name),
@@ -162,12 +188,10 @@ package struct VolumePlanner {
         if let message = allocate(image, bytes: bytes) {
             return StorageTask(claim.warning(failure, message))
         }
-        let growth: [StorageAction] =
-            bytes > pool.sizes[image] ?? 0 ? [.growImage(image, bytes: bytes)] : []
         let write: ObjectWrite = volume.patch(["spec": ["capacity": Self.capacity(bytes)]])
         return StorageTask(
             .image(image), or: claim.warning(failure),
-            [report(growing, bytes: bytes)] + growth + [.write(write)])
+            [report(growing, bytes: bytes)] + growth(of: image, bytes: bytes) + [.write(write)])
     }
 
     private func reclaim(_ volume: PersistentVolume) -> StorageTask? {
@@ -187,10 +211,11 @@ package struct VolumePlanner {
             guard volume.hasStorageFinalizer else { return nil }
             let isShared: Bool = objects.volumes.count { $0.image == image } > 1
             let isRemoved: Bool = volume.isReclaimed && volume.claimUID != nil && !isShared
-            let removal: [StorageAction] = [
+            var removal: [StorageAction] = [
                 .write(volume.patch([:])), .removeImage(PoolContents.clone(of: image)),
                 .removeImage(image),
             ]
+            if SharedVolumes.isShared(image) { removal.insert(.removeDirectory(image), at: 1) }
             steps = (isRemoved ? removal : []) + [hold(false)]
         }
         return StorageTask(.image(image), or: volume.warning("VolumeFailedDelete"), steps)

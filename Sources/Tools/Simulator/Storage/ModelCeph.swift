@@ -33,7 +33,10 @@ struct ModelCeph {
     /// For each placement group, the UUIDs of the disks that hold all of it.
     var copies: [Set<String>] = []
     var images: [String: Image] = [:]
+    /// Of each OSD.
+    var usedBytes: Int64 = 0
     var blocklist: Set<String> = []
+    var shared: ModelFileSystem = ModelFileSystem()
 
     private var up: Set<String> { Set(osds.values.filter(\.isUp).map(\.uuid)) }
 
@@ -106,8 +109,15 @@ struct ModelCeph {
                 "size": .integer(Int64(pool.size)), "min_size": .integer(Int64(pool.minSize)),
                 "pg_num": .integer(Int64(Self.groupCount)),
             ]
-            map["pools"] = [fields]
+            let others: [JSON] = shared.pools.sorted { $0.key < $1.key }.map { name, pool in
+                [
+                    "pool_name": .string(name), "size": .integer(Int64(pool.size)),
+                    "min_size": .integer(Int64(pool.minSize)), "pg_num": 0,
+                ]
+            }
+            map["pools"] = .array([fields] + others)
         }
+        map["blocklist"] = .object(JSONObject(blocklist.sorted().map { ($0, JSON.string("")) }))
         let addresses: [JSON] = (monitors.map?.addresses ?? [:]).sorted(by: <).map {
             ["name": .string($0), "addr": .string("\($1):3310/0")]
         }

@@ -47,7 +47,8 @@ extension StorageSimulation {
         guard world.random.chance(0.3), !members.isEmpty else { return }
         guard claims.count >= 3 else {
             claimCount += 1
-            return world.createClaim("c\(claimCount)", mebibytes: 512)
+            return world.createClaim(
+                "c\(claimCount)", mebibytes: 512, isShared: isSharing && world.random.chance(0.6))
         }
         let claim: VolumeClaim = claims[world.random.below(claims.count)]
         let running: [Int] = world.nodes.indices.filter { world.nodes[$0].core != nil }
@@ -58,11 +59,16 @@ extension StorageSimulation {
         case 1:
             let request: JSON = ["resources": ["requests": ["storage": "1Gi"]]]
             world.api.apply(.patch(claim.key, ["spec": request]))
-        case 2: interruptExport(of: claim.volumeName, on: index)
+        case 2: interruptExport(of: world.image(ofVolume: claim.volumeName), on: index)
         case 3:
             for place in world.nodes[index].clients.indices
             where world.nodes[index].clients[place].isOpen {
                 world.nodes[index].clients[place].isDead = true
+            }
+        case 4 where claim.isShared:
+            // A metadata server evicts a client that was slow to respond.
+            for client in world.nodes[index].clients where client.image == claim.imageName {
+                if let address = client.address { world.ceph.blocklist.insert(address) }
             }
         default: world.placements[claim.name] = index
         }
@@ -109,11 +115,13 @@ extension StorageSimulation {
             return "the report says \(view.report?.problems ?? [])"
         }
         return unfinishedVolumes(view.objects, areAllThere: isCheckingHealth)
+            ?? world.unfinishedSharing(cluster)
     }
 
     private func unfinishedVolumes(_ objects: StorageObjects, areAllThere: Bool) -> String? {
         let ceph: ModelCeph = world.ceph
-        let wanted: Set<String> = Set(objects.claims.map(\.volumeName)).union(world.stuckImages)
+        let wanted: Set<String> = Set(objects.claims.map { world.image(ofVolume: $0.volumeName) })
+            .union(world.stuckImages)
         guard !wanted.contains("") else { return "a PVC is not bound" }
         guard objects.images.isSubset(of: wanted), Set(ceph.images.keys).isSubset(of: wanted),
             !ceph.images.contains(where: { $0.value.hasSnapshot && !$0.value.isBroken })
@@ -123,17 +131,16 @@ extension StorageSimulation {
         }
         guard areAllThere else { return nil }
         for claim in objects.claims {
-            let size: Int64? = ceph.images[claim.volumeName]?.bytes
+            let size: Int64? = ceph.images[claim.imageName]?.bytes
             guard size == claim.requestedBytes, claim.resizeStatus != "ControllerResizeInProgress"
             else { return "PVC \(claim.name) is not expanded" }
-            guard let index = world.placements[claim.name], world.nodes[index].core != nil else {
-                continue
+            for index in world.hosts(of: claim) where world.nodes[index].core != nil {
+                let isWriting: Bool = world.nodes[index].clients.contains {
+                    $0.image == claim.imageName && $0.isOpen && !$0.isDead
+                        && !ceph.blocklist.contains($0.address ?? "")
+                }
+                guard isWriting else { return "PVC \(claim.name) is not mounted" }
             }
-            let isWriting: Bool = world.nodes[index].clients.contains {
-                $0.image == claim.volumeName && $0.isOpen && !$0.isDead
-                    && !ceph.blocklist.contains($0.address ?? "")
-            }
-            guard isWriting else { return "PVC \(claim.name) is not mounted" }
         }
         let liftable: [String] = world.nodes.flatMap(\.clientRecords)
         return liftable.contains(where: ceph.blocklist.contains) ? "an entry is not lifted" : nil

@@ -16,12 +16,15 @@ package struct StorageSimulation {
     private static let diskBytes: Int64 = 11 << 30
 
     var world: StorageWorld
+    /// Whether some of the PVCs are ReadWriteMany.
+    let isSharing: Bool
     var claimCount: Int = 0
     /// The events that have happened.
     package private(set) var events: [Event] = []
     package var cutCount: Int { world.cutCount }
 
-    package init(seed: UInt64, trace: ((String) -> Void)? = nil) {
+    package init(seed: UInt64, isSharing: Bool = false, trace: ((String) -> Void)? = nil) {
+        self.isSharing = isSharing
         world = StorageWorld(seed: seed, nodeCount: 5)
         world.trace = trace
     }
@@ -205,7 +208,7 @@ package struct StorageSimulation {
         endure(isCheckingHealth: false, hasWorkload: false)
         guard let first = lost.first else { return }
         if !world.api.eventReasons.contains("VolumeDataLost")
-            || world.ceph.images[first.name] != nil
+            || world.ceph.images[first.image ?? ""] != nil
         {
             world.fail(.correctness, "a PVC has lost its data in silence")
         }
@@ -216,7 +219,7 @@ package struct StorageSimulation {
             attachment.metadata.json["name"] = .string(
                 VolumeAttachment.importName(ofVolume: volume.name))
             world.api.apply(.create(.volumeAttachments, attachment.json))
-            wait("an import gets an image") { $0.ceph.images[volume.name]?.isNew == true }
+            wait("an import gets an image") { $0.ceph.images[volume.image ?? ""]?.isNew == true }
             world.api.apply(.delete(attachment.key))
         }
     }
@@ -243,9 +246,9 @@ package struct StorageSimulation {
         guard world.stuckImages.isEmpty,
             let claim = world.api.view.objects.claims.first(where: { !$0.volumeName.isEmpty })
         else { return false }
-        world.stuckImages = [claim.volumeName]
+        world.stuckImages = [claim.imageName]
         world.api.apply(.delete(claim.key))
-        world.ceph.images[claim.volumeName]?.isBroken = true
+        world.ceph.images[claim.imageName]?.isBroken = true
         return true
     }
 

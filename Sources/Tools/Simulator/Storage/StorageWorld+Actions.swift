@@ -14,6 +14,7 @@ extension StorageWorld {
         local.hasMonitor = local.monitors != nil
         local.isInQuorum = ceph.monitors.quorums.contains { $0.contains(node.name) }
         if node.osdAddress != nil { local.running.insert(.osd) }
+        if node.metadataAddress != nil { local.running.insert(.metadataServer) }
         if ceph.monitors.running[node.name] != nil { local.running.insert(.monitor) }
         local.readErrors = node.readErrors
         local.hasRemains = node.disk != nil || !node.clients.isEmpty
@@ -36,6 +37,8 @@ extension StorageWorld {
             ceph.images[name]?.isBroken = true
         case .createImage(let name, let bytes) where isServed && ceph.images[name] == nil:
             ceph.images[name] = ModelCeph.Image(bytes: bytes, isNew: false)
+        case .createFileSystem where isServed && ceph.shared.pools.isEmpty:
+            ceph.shared.pools[SharedVolumes.metadataPool] = ceph.pool.map { ($0.size, 1) }
         case .eraseOSD, .formatOSD: eraseDisk(index)
         default: _ = try? perform(action, on: index)
         }
@@ -69,9 +72,19 @@ extension StorageWorld {
                 .subtracting(known)
             pool.watched = Set(pool.temporaryImages.filter { ceph.images[$0]?.watchers != [] })
             return .images(pool)
+        case .listSnapshots:
+            try requireCeph(index, withPool: true)
+            return .images(ceph.contents)
+        case .evictWatchers(let name):
+            try requireCeph(index, withPool: true)
+            ceph.images[name]?.watchers = []
+        case .evictSnapshotReaders: try requireCeph(index)
         case .createImage, .renameImage, .growImage, .removeImage, .removeExportSnapshot:
             try requireCeph(index, withPool: true)
             try changeImage(action)
+        case .createFileSystem, .failMetadataServer, .provideDirectory, .removeDirectory:
+            try requireCeph(index, withPool: true)
+            try changeFileSystem(action)
         }
         return .done
     }
@@ -101,6 +114,7 @@ extension StorageWorld {
         for client in node.clients where client.isOpen && client.isDead {
             found.dead[client.image] = client.attachment.uid
         }
+        if node.osdAddress != nil { found.osdUsage = ceph.usage }
         found.abandoned = node.abandoned.keys.sorted()
         found.gone = node.clientRecords.subtracting(node.clients.compactMap(\.address)).sorted()
         return found
@@ -118,6 +132,10 @@ extension StorageWorld {
         case .setGoal(let goal, let old): if node.goal == old { nodes[index].goal = goal }
         case .start(.osd): if node.disk != nil { nodes[index].osdAddress = node.configuredAddress }
         case .start(.monitor): ceph.monitors.start(node.name, at: node.address)
+        case .start(.metadataServer):
+            try requireCeph(index)
+            nodes[index].metadataAddress = node.configuredAddress
+        case .stop(.metadataServer): nodes[index].metadataAddress = nil
         case .stop(.osd): (nodes[index].osdAddress, nodes[index].readErrors) = (nil, 0)
         case .stop(.monitor): ceph.monitors.running[node.name] = nil
         case .createMonitor:
@@ -169,14 +187,21 @@ extension StorageWorld {
             guard let osd = ceph.osds.removeValue(forKey: number) else { return }
             for group in ceph.copies.indices { ceph.copies[group].remove(osd.uuid) }
         case .createPool: ceph.createPool()
-        case .setPool("size", let size): ceph.pool = (size, 1)
-        case .setPool(_, let size):
+        case .setPool("size", let size, "rbd"): ceph.pool = (size, 1)
+        case .setPool(_, let size, "rbd"):
             guard size <= ceph.pool?.size ?? 0 else { throw StorageError("min_size exceeds size") }
             ceph.pool?.minSize = size
+        case .setPool("size", let size, let pool): ceph.shared.pools[pool]? = (size, 1)
+        case .setPool(_, let size, let pool):
+            guard size <= ceph.shared.pools[pool]?.size ?? 0 else {
+                throw StorageError("min_size exceeds size")
+            }
+            ceph.shared.pools[pool]?.minSize = size
         case .requireRelease(let name): ceph.release.required = name
         case .trimMaps(let epoch): ceph.trimmedEpoch = epoch
         case .blocklist(let client):
             ceph.blocklist.insert(client)
+            ceph.shared.sessions[client] = nil
             unwatch(client)
         case .unblocklist(let client): ceph.blocklist.remove(client)
         default: break

@@ -19,18 +19,24 @@ struct ModelClient {
 /// The controllers and kubelets around storage. They are less careful than the real ones: a volume
 /// may be asked for on two nodes at once, and a node may go on writing after it is detached.
 extension StorageWorld {
-    mutating func createClaim(_ name: String, mebibytes: Int) {
+    mutating func createClaim(_ name: String, mebibytes: Int, isShared: Bool = false) {
         let annotations: JSON = [
             "volume.kubernetes.io/storage-provisioner": .string(StorageCluster.driver)
         ]
         let spec: JSON = [
-            "storageClassName": .string(StorageCluster.className), "accessModes": ["ReadWriteOnce"],
+            "storageClassName": .string(StorageCluster.className),
+            "accessModes": [isShared ? "ReadWriteMany" : "ReadWriteOnce"],
             "resources": ["requests": ["storage": .string("\(mebibytes)Mi")]],
         ]
         let metadata: JSON = [
             "name": .string(name), "namespace": "default", "annotations": annotations,
         ]
         api.apply(.create(.persistentVolumeClaims, ["metadata": metadata, "spec": spec]))
+    }
+
+    /// The nodes of the PVC's Pods. A shared one has a second Pod, on the next node.
+    func hosts(of claim: VolumeClaim) -> [Int] {
+        placements[claim.name].map { claim.isShared ? [$0, ($0 + 1) % nodes.count] : [$0] } ?? []
     }
 
     mutating func runControllers() {
@@ -43,18 +49,20 @@ extension StorageWorld {
             if claim.volumeName.isEmpty {
                 api.apply(.patch(claim.key, ["spec": ["volumeName": .string(volume.name)]]))
             }
-            guard let index = placements[claim.name], let image = volume.image else { continue }
-            let attachment: VolumeAttachment = VolumeAttachment(
-                driver: StorageCluster.driver, handle: image, persistentVolume: volume.name,
-                node: nodes[index].name)
-            api.apply(.create(.volumeAttachments, attachment.json))
+            guard let image = volume.image else { continue }
+            for index in hosts(of: claim) {
+                let attachment: VolumeAttachment = VolumeAttachment(
+                    driver: StorageCluster.driver, handle: image, persistentVolume: volume.name,
+                    node: nodes[index].name)
+                api.apply(.create(.volumeAttachments, attachment.json))
+            }
         }
         for attachment in objects.attachments where attachment.hasDerivedName {
             let claim: VolumeClaim? = objects.claims.first {
                 $0.volumeName == attachment.persistentVolumeName
             }
-            let node: String? = claim.flatMap { placements[$0.name] }.map { nodes[$0].name }
-            if node != attachment.nodeName, random.chance(0.3) {
+            let names: [String] = (claim.map { hosts(of: $0) } ?? []).map { nodes[$0].name }
+            if !names.contains(attachment.nodeName), random.chance(0.3) {
                 api.apply(.delete(attachment.key))
             }
         }
@@ -68,7 +76,10 @@ extension StorageWorld {
                 && !$0.isBeingDeleted
         }
         for attachment in own {
-            guard let image = attachment.persistentVolumeName,
+            let volume: PersistentVolume? = nodes[index].view.objects.volumes.first {
+                $0.name == attachment.persistentVolumeName
+            }
+            guard let image = volume?.image ?? attachment.persistentVolumeName,
                 !nodes[index].clients.contains(where: { $0.image == image })
             else { continue }
             nodes[index].clients.append(ModelClient(image: image, attachment: attachment))
@@ -95,16 +106,21 @@ extension StorageWorld {
         guard reachesCeph(index), ceph.serves, let image = ceph.images[client.image] else {
             throw StorageError("cannot open the image")
         }
+        let isShared: Bool = SharedVolumes.isShared(client.image)
+        guard !isShared || (servesMetadata && ceph.shared.quotas[client.image] != nil) else {
+            throw StorageError("cannot mount the directory")
+        }
         guard let address = client.address else {
             let address: String = "\(nodes[index].address):0/\(random.below(1 << 40) + 1)"
             (client.address, client.watchersBefore) = (address, image.watchers)
-            ceph.images[client.image]?.watchers.append(address)
+            if !isShared { ceph.images[client.image]?.watchers.append(address) }
             return
         }
         guard let admission = client.admission else {
             client.admission = current(client.attachment, from: index).flatMap {
                 AttachmentPlanner.admission(
-                    under: $0, before: client.watchersBefore, after: image.watchers)
+                    under: $0, before: client.watchersBefore,
+                    after: isShared ? [address] : image.watchers)
             }
             guard client.admission != nil else { throw StorageError("no longer attached") }
             return
@@ -114,6 +130,10 @@ extension StorageWorld {
             nodes[index].clientRecords.insert(address)
             guard !ceph.blocklist.contains(address) else { return }
             ceph.images[client.image]?.isNew = false
+            if isShared {
+                ceph.shared.sessions[address] = client.image
+                ceph.shared.filled.insert(client.image)
+            }
             let volume: PersistentVolume? = api.view.objects.volumes.first {
                 $0.image == client.image
             }
@@ -127,6 +147,7 @@ extension StorageWorld {
     private mutating func close(_ client: ModelClient, on index: Int) {
         guard let address = client.address else { return }
         unwatch(address)
+        if !client.isDead { ceph.shared.sessions[address] = nil }
         guard client.isOpen, !client.isDead,
             let attachment = current(client.attachment, from: index)
         else { return }

@@ -24,6 +24,7 @@ struct StorageNode {
     /// Until then it reaches Ceph but not the other daemons, which it takes for restarting.
     var isolatedUntil: Instant = .zero
     var osdAddress: String?
+    var metadataAddress: String?
     var readErrors: Int64 = 0
     var pending: [(at: Instant, ticket: Ticket, action: StorageAction)] = []
     var clients: [ModelClient] = []
@@ -143,6 +144,9 @@ struct StorageWorld {
         nodes[index].view = api.view
         nodes[index].view.alive = Set(nodes.filter { $0.core != nil }.map(\.name))
         nodes[index].view.lost = Set(nodes.map(\.name)).subtracting(nodes[index].view.alive)
+        if api.view.cluster?.isSharing == true {
+            nodes[index].view.lostClients = nodes[index].view.lost
+        }
     }
 
     private mutating func step(_ index: Int, _ input: StorageInput) {
@@ -207,9 +211,14 @@ struct StorageWorld {
         }
         let objects: StorageObjects = api.view.objects
         let attached: [VolumeAttachment] = objects.attachments.filter(\.isAttached)
-        if Set(attached.map(\.persistentVolumeName)).count < attached.count {
-            fail(.correctness, "an image has two VolumeAttachments that are attached")
+        for (volume, all) in Dictionary(grouping: attached, by: \.persistentVolumeName)
+        where all.count > 1 {
+            if !SharedVolumes.isShared(image(ofVolume: volume)) || !all.allSatisfy(\.hasDerivedName)
+            {
+                fail(.correctness, "an image has two VolumeAttachments that are attached")
+            }
         }
+        checkSharedVolumes(objects)
         for client in nodes.flatMap(\.clients) where client.isOpen && !client.isDead {
             guard let address = client.address, !ceph.blocklist.contains(address) else { continue }
             let isNamed: Bool = attached.contains {

@@ -1,0 +1,227 @@
+import Base
+import HostSystem
+import JSON
+import ReplicatedStorage
+
+/// A client that has CephFS mounted, as the metadata server knows it.
+struct SharedSession: Sendable {
+    let id: Int64
+    let address: String
+    /// As the client says, without `client.`.
+    let user: String
+}
+
+/// CephFS and its directories; see ``SharedVolumes``.
+extension CephClient {
+    func createFileSystem() async throws {
+        let images: JSON = try await ceph(["osd", "pool", "get", "rbd", "all"])
+        guard let size = images["size"]?.integer, let minSize = images["min_size"]?.integer else {
+            throw StorageError("cannot read the output of ceph osd pool get")
+        }
+        let (name, metadata, data): (String, String, String) = (
+            SharedVolumes.fileSystem, SharedVolumes.metadataPool, SharedVolumes.dataPool
+        )
+        for (pool, groups) in [(metadata, "8"), (data, Self.placementGroups)] {
+            try await ceph(["osd", "pool", "create", pool, groups, "--size", "\(size)"])
+            try await perform([.setPool("min_size", Int(minSize), pool: pool)])
+        }
+        try await ceph(
+            ["auth", "caps", "client.admin"] + ["mon", "osd", "mds"].flatMap { [$0, "allow *"] })
+        try await ceph(["fs", "new", name, metadata, data])
+        try await ceph(["fs", "set", name, "allow_standby_replay", "true"])
+    }
+
+    func startMetadataServer() async throws {
+        let user: String = "mds.\(CephFiles.metadataServer(on: files.node))"
+        let key: String = try await key(
+            creating: user,
+            ["mon", "allow profile mds", "osd", "allow rwx tag cephfs *=*", "mds", "allow"])
+        try await onThreadOfItsOwn { try files.write("mds.keyring", "[\(user)]\nkey = \(key)\n") }
+        try await files.process(.metadataServer).start()
+    }
+
+    func failMetadataServer(on node: String) async throws {
+        let words: [String] = ["mds", "fail", CephFiles.metadataServer(on: node)]
+        do {
+            try await ceph(words)
+        } catch  where "\(error)".containsBytes("--yes-i-really-mean-it") {
+            // Ceph 18 asks for it if the server was busy, and Ceph 16 rejects it.
+            try await ceph(words + ["--yes-i-really-mean-it"])
+        }
+    }
+
+    private func key(creating user: String, _ capabilities: [String]) async throws -> String {
+        let output: JSON = try await ceph(["auth", "get-or-create-key", user] + capabilities)
+        guard let key = output["key"]?.string else {
+            throw StorageError("cannot read the output of ceph auth get-or-create-key")
+        }
+        return key
+    }
+
+    /// Mounts it with the volume's own key, and returns the client's ID.
+    @discardableResult
+    func mount(
+        shared image: String, with mount: SharedMount, at directory: String, options: [String] = []
+    ) async throws -> Int64 {
+        let key: String = try await key(
+            creating: "client.\(image)", SharedVolumes.capabilities(of: image))
+        // A client stalls when the monitor that it talks to dies. It learns of the others later.
+        let monitors: [String]? =
+            files.process(.monitor).pid == nil
+            ? files.cluster?.monitorAddresses(on: files.node, at: files.address) : [files.address]
+        return try await mount.mount(
+            "/\(image)", at: directory, user: image, key: key, monitors: monitors ?? [],
+            options: options)
+    }
+
+    func sessions() async throws -> [SharedSession] {
+        let text: String = try await runScript(["sessions", "\(SharedVolumes.fileSystem):0"])
+        return (try JSON(parsing: Array(text.utf8)).array ?? []).compactMap { session in
+            guard let id = session["id"]?.integer,
+                let address = session["inst"]?.string?.firstMatch(of: /[0-9.]+:0\/[0-9]+/)
+            else { return nil }
+            let user: String? = session["client_metadata"]?["entity_id"]?.string
+            return SharedSession(id: id, address: String(address.0), user: user ?? "")
+        }
+    }
+
+    func provideDirectory(_ image: String, bytes: Int64) async throws {
+        let filesMax: Int64 = SharedVolumes.filesMax(bytes: bytes)
+        try await runScript(["provide", image, "\(bytes)", "\(filesMax)"])
+    }
+
+    func emptyDirectory(_ image: String) async throws {
+        try await runScript(["empty", image], limit: .unhurried)
+    }
+
+    func removeDirectory(_ image: String) async throws {
+        guard try await exists(image) else { return }
+        try await ceph(["auth", "rm", "client.\(image)"])
+        // The next attempt goes on where this one ends.
+        try await runScript(["remove", image], limit: .minutes(10))
+    }
+
+    func createSnapshot(_ name: String, ofDirectory image: String) async throws {
+        try await runScript(["snap", image, name])
+    }
+
+    func hasSnapshot(_ name: String, ofDirectory image: String) async throws -> Bool {
+        try await runScript(["has_snap", image, name]).hasBytePrefix("True")
+    }
+
+    /// Also lowers it, unlike ``provideDirectory(_:bytes:)``.
+    func setQuota(of image: String, _ quota: (_ imageBytes: Int64) -> Int64) async throws {
+        guard let bytes = try await size(of: image).map(quota) else {
+            throw StorageError("cannot read the output of rbd info")
+        }
+        try await runScript(["limit", image, "\(bytes)", "\(SharedVolumes.filesMax(bytes: bytes))"])
+    }
+
+    func removeSnapshot(_ name: String, ofDirectory image: String) async throws {
+        try await runScript(["unsnap", image, name])
+    }
+
+    @discardableResult
+    private func runScript(_ words: [String], limit: Span = .minutes(1)) async throws -> String {
+        try await onThreadOfItsOwn {
+            dropPriority()
+            do throws(ShellError) {
+                return try SystemCommand.run(
+                    "/usr/bin/python3",
+                    ["-I", "-", files.settings, SharedVolumes.dataPool] + words,
+                    input: Self.script, limit: limit)
+            } catch {
+                throw StorageError(
+                    "a request to CephFS failed (\(error)); see \"podmesh storage status\", and "
+                        + "check that the storage nodes have the package ceph-mds")
+            }
+        }
+    }
+
+    /// Ceph's commands for directories need a manager, and a mount could hang or be left behind.
+    /// These bindings come with `ceph-common`, whose `ceph` is itself a Python program.
+    private static let script: String = """
+        import contextlib, json, sys
+        import cephfs, rados
+
+        settings, pool, verb, *words = sys.argv[1:]
+        absent = contextlib.suppress(cephfs.ObjectNotFound, rados.ObjectNotFound)
+
+        def entries(path):
+            found = []
+            with fs.opendir(path) as directory:
+                while entry := fs.readdir(directory):
+                    if entry.d_name not in (b".", b".."):
+                        found.append((entry.d_name, entry.is_dir()))
+            return found
+
+        def provide(name, size, files):
+            with contextlib.suppress(cephfs.ObjectExists):
+                fs.mkdir(name, 0o777)
+            fs.setxattr(name, "ceph.dir.layout.pool_namespace", name.encode(), 0)
+            for key, wanted in ("ceph.quota.max_bytes", size), ("ceph.quota.max_files", files):
+                present = 0
+                with contextlib.suppress(cephfs.NoData):
+                    present = int(fs.getxattr(name, key))
+                fs.setxattr(name, key, b"%d" % max(present, int(wanted)), 0)
+
+        def empty(name):
+            # A tenant's tree may be deeper than any limit on recursion or paths.
+            fs.chdir(name)
+            levels = [entries(".")]
+            while levels[0]:
+                if not levels[-1]:
+                    levels.pop()
+                    fs.chdir("..")
+                    fs.rmdir(levels[-1].pop()[0])
+                elif levels[-1][-1][1]:
+                    fs.chdir(levels[-1][-1][0])
+                    levels.append(entries("."))
+                else:
+                    fs.unlink(levels[-1].pop()[0])
+            fs.chdir("/")
+
+        def remove(name):
+            if (name.encode(), True) in entries("/"):
+                for snapshot, _ in entries(name + "/.snap"):
+                    unsnap(name, snapshot.decode())
+                empty(name)
+                fs.rmdir(name)
+            # The metadata server would free the space later, and may be about to stop.
+            with cluster.open_ioctx(pool) as objects:
+                objects.set_namespace(name)
+                for item in objects.list_objects():
+                    with absent:
+                        objects.remove_object(item.key)
+
+        def snap(name, snapshot):
+            fs.mkdir(f"{name}/.snap/{snapshot}", 0o755)
+
+        def has_snap(name, snapshot):
+            print((snapshot.encode(), True) in entries(name + "/.snap"))
+
+        def limit(name, size, files):
+            fs.setxattr(name, "ceph.quota.max_bytes", size.encode(), 0)
+            fs.setxattr(name, "ceph.quota.max_files", files.encode(), 0)
+
+        def unsnap(name, snapshot):
+            with absent:
+                # Ceph 16 never unmounts once it has tried to remove a missing snapshot.
+                if (snapshot.encode(), True) in entries(name + "/.snap"):
+                    fs.rmdir(f"{name}/.snap/{snapshot}")
+
+        def sessions(server):
+            code, text, error = fs.mds_command(server, json.dumps({"prefix": "session ls"}), b"")
+            if code:
+                sys.exit(error)
+            sys.stdout.buffer.write(text)
+
+        try:
+            with rados.Rados(conffile=settings, conf={"client_mount_timeout": "30"}) as cluster:
+                with cephfs.LibCephFS(rados_inst=cluster) as fs:
+                    globals()[verb](*words)
+                    fs.sync_fs()
+        except (cephfs.Error, rados.Error) as error:
+            sys.exit(str(error))
+        """
+}
