@@ -10,8 +10,7 @@ package enum BackupAction: Sendable, Equatable {
     case write(ObjectWrite)
     case warn(StorageWarning)
 
-    /// Those on this node.
-    case listPods(namespace: String)
+    case listPods(namespace: String, node: String)
     /// Keeps them for ``cleanUp``, until the machine reboots.
     case oweHooks([BackupHook])
     case runHook(BackupHook)

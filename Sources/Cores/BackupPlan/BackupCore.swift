@@ -36,6 +36,7 @@ package struct BackupCore: Sendable {
 
     private var job: BackupJob?
     private var run: Run?
+    private var jobStart: Instant = .zero
     private var jobDue: Instant = .zero
     private var memory: RepositoryMemory = RepositoryMemory()
 
@@ -80,6 +81,9 @@ package struct BackupCore: Sendable {
             let change: Int64 = read &+ written &- (run?.mark.bytes ?? 0)
             if change.magnitude >= 1 << 20 { run?.mark = (read &+ written, now) }
         case .finished(let ticket, let result) where ticket == choreTicket:
+            if case .failure(let error) = result, case .runHook(let hook)? = chores.first?.first {
+                out.append(.log(hook.message(for: error.description), isError: true))
+            }
             onChoreFinished(result, at: now)
         case .finished(let ticket, let result):
             guard run?.ticket == ticket else { return }
@@ -112,7 +116,7 @@ package struct BackupCore: Sendable {
             planner.isWanted(job.subject), job.isOwner(in: planner.ledger)
         else { return "it was cancelled" }
         if job.subject.isBackup || job.subject == .check,
-            planner.dueSubjects.contains(where: \.isRestore)
+            planner.dueSubjects.contains(where: planner.preempts)
         {
             return "it gave way to a restore"
         }
@@ -120,9 +124,11 @@ package struct BackupCore: Sendable {
         if case .open = run.action, now - run.start > Self.openingMax {
             return "the repository has not responded for two minutes"
         }
-        if now - run.mark.at > Self.stallMax { return "restic has made no progress for 15 minutes" }
+        var stallMax: Span = Self.stallMax
+        if case .save(_, _, let options) = run.action { stallMax = stallMax + options.hooksTimeout }
+        if now - run.mark.at > stallMax { return "restic has made no progress for 15 minutes" }
         let limit: Span = max(Self.backupMax, job.settings.interval)
-        guard job.subject.isBackup, now - run.start > limit else { return nil }
+        guard job.subject.isBackup, now - jobStart > limit else { return nil }
         return "it took over \(GoDuration.text(limit)); raise restic.intervalHours"
     }
 
@@ -131,6 +137,7 @@ package struct BackupCore: Sendable {
         let planner: BackupPlanner? = planner
         if job == nil, view.isCurrent, !isStopping, let planner {
             job = planner.dueSubjects.first.flatMap { BackupJob($0, planner, memory) }
+            jobStart = now
         }
         guard job?.needsLedger == false || view.isCurrent else { return }
         guard let action = job?.next(planner, &memory, &out) else {

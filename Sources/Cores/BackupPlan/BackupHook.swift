@@ -17,7 +17,7 @@ package struct BackupHook: Sendable, Equatable, Codable {
     package let command: [String]
     package let timeout: Span
     /// Whether its failure fails the backup.
-    let isRequired: Bool
+    package let isRequired: Bool
 
     /// Nil if the Pod has none, or its container does not run.
     package init?(_ phase: Phase, of pod: Pod) throws(StorageError) {
@@ -50,5 +50,9 @@ package struct BackupHook: Sendable, Equatable, Codable {
         (self.phase, self.pod, self.timeout) = (phase, pod.name, timeout)
         containerID = String(id.splitBytes(separator: "/").last ?? "")
         isRequired = annotations[prefix + "on-error"] != "Continue"
+    }
+
+    package func message(for failure: String) -> String {
+        "the \(phase.rawValue) hook of Pod \(pod) failed: \(failure)"
     }
 }

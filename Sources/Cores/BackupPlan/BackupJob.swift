@@ -41,6 +41,7 @@ struct BackupJob: Sendable {
     private var current: Step?
     private var listing: RepositoryListing = RepositoryListing([])
     private var outcome: BackupOutcome
+    private var hasOldData: Bool = false
 
     init?(_ subject: BackupSubject, _ planner: BackupPlanner, _ memory: RepositoryMemory) {
         guard let record = planner.ledger[subject] else { return nil }
@@ -75,7 +76,8 @@ struct BackupJob: Sendable {
 
     private var attemptSteps: [Step] {
         guard let target, target.volume?.image == nil else { return [.save] }
-        return [.action(.listPods(namespace: target.claim.namespace)), .save]
+        let home: String = target.worker ?? node
+        return [.action(.listPods(namespace: target.claim.namespace, node: home)), .save]
     }
 
     var lockHost: String { ResticLock.host(node: node, series: ledger.series) }
@@ -203,11 +205,17 @@ struct BackupJob: Sendable {
     }
 
     private mutating func onFailure(of hook: BackupHook, _ failure: StorageError) {
-        let message: String =
-            "the \(hook.phase.rawValue) hook of Pod \(hook.pod) failed: \(failure)"
+        let message: String = hook.message(for: failure.description)
         guard !hook.isRequired else { return fail(message) }
         if hook.phase == .pre { outcome.attempt.hasRunHooks = false }
         warn("BackupHookFailed", message)
+    }
+
+    private mutating func noteWorkerHooks(_ phase: BackupHook.Phase) {
+        for (index, hook) in outcome.attempt.options.hooks.enumerated() where hook.phase == phase {
+            guard let cause = outcome.attempt.saved?.hookFailures[index] else { continue }
+            onFailure(of: hook, StorageError(cause))
+        }
     }
 
     private mutating func warn(_ reason: String, _ message: String) {
@@ -230,6 +238,7 @@ struct BackupJob: Sendable {
             closing = [.action(.warn(.ofBackup(own, uid: node, "BackupSeriesChanged", message)))]
         case .confirm:
             (outcome.isComplete, outcome.error) = (true, nil)
+            noteWorkerHooks(.post)
             markVolume()
         case .action(.restore(_, let options)):
             (outcome.isComplete, outcome.error) = (true, nil)
@@ -242,7 +251,8 @@ struct BackupJob: Sendable {
             guard options.method == .keepingOld, let path = target?.volume?.localPath else { break }
             warn(
                 "VolumeSetAside",
-                "\(node) had other data than was backed up; it is in \(path).before-\(label.run)")
+                "\(target?.worker ?? node) had other data than was backed up; it is in "
+                    + "\(path).before-\(label.run)")
         case .action(.check(let scope)): outcome.checked = scope
         default: break
         }
@@ -263,6 +273,7 @@ struct BackupJob: Sendable {
         case .saved(let saved):
             let isRepeated: Bool = outcome.attempt.onSaved(saved)
             if let flaw = saved.flaw { fail(flaw) }
+            if !isRepeated { noteWorkerHooks(.pre) }
             guard isWorking else { return }
             let check: [Step] = ledger.damage == nil ? [] : [.action(.readBack(saved.id))]
             work = (isRepeated ? attemptSteps : check) + work
@@ -274,7 +285,7 @@ struct BackupJob: Sendable {
         case .pods(let pods):
             let users: [Pod] = pods.filter { $0.uses(claim: target?.claim.name ?? "") }
             outcome.attempt.setPods(users)
-            if outcome.attempt.saved == nil { planHooks(of: users) }
+            if outcome.attempt.saved == nil || target?.worker != nil { planHooks(of: users) }
         case .damage where subject.isBackup: outcome.attempt.isDamaged = true
         case .damage(let message):
             if case .action(.check(let scope)) = current { outcome.checked = scope }
@@ -288,15 +299,23 @@ struct BackupJob: Sendable {
             subject.isRestore
             ? "choose another with --at, or get its sound files with --partial"
             : RepositoryDamage.remedy
-        fail("the \(subject.isRestore ? "backup" : "repository") is damaged; \(advice): \(message)")
+        let name: String = subject.isRestore ? "backup" : "repository"
+        var isIntact: Bool = hasOldData
+        if case .action(.restore(_, let options)) = current, options.method == .inPlace {
+            isIntact = false
+        }
+        let comfort: String = isIntact ? ", and the PVC's old data is intact" : ""
+        fail("the \(name) is damaged\(comfort); \(advice): \(message)")
     }
 
     private mutating func planRestore(_ state: VolumeState) {
         guard let target else { return }
+        hasOldData = state.hasData
         do {
             guard let method = try RestoreMethod(record, to: target, state) else {
                 outcome.hasSurvived = true
-                guard state.stamp == nil else { return }
+                markVolume()
+                guard state.stamp == nil, !record.snapshot.isEmpty else { return }
                 return warn(
                     "VolumeKept",
                     "its data is from before podmesh 0.17, and is taken to be newer than its "
@@ -325,9 +344,13 @@ struct BackupJob: Sendable {
         } catch {
             return fail(error.description)
         }
-        guard !before.isEmpty || !after.isEmpty else { return }
         outcome.attempt.hasRunHooks = !before.isEmpty
+        if target?.worker != nil { outcome.attempt.setHooks(before + after) }
+        guard !before.isEmpty || !after.isEmpty else { return }
+        if target?.worker == nil {
+            work = [.action(.oweHooks(after))] + before.map { .action(.runHook($0)) } + work
+        }
         // No application should wait between its hooks for a repository that is down.
-        work = [Self.open, .action(.oweHooks(after))] + before.map { .action(.runHook($0)) } + work
+        work = [Self.open] + work
     }
 }

@@ -21,6 +21,9 @@ package struct BackupLabel: Sendable, Equatable {
 
     package static let clusterTitle: String = "cluster"
     package static let marker: String = "podmesh"
+    /// In its place for an archive. Version 0.16 would erase a volume and then fail to unpack one,
+    /// so it must not find it.
+    package static let archiveMarker: String = "podmesh-archive"
 
     /// `NAMESPACE/NAME` of a PVC, or ``clusterTitle``.
     package let title: String
@@ -43,6 +46,7 @@ package struct BackupLabel: Sendable, Equatable {
         fields["class"] = claim.claim.className
         fields["bytes"] = "\(claim.volume?.bytes ?? 0)"
         fields["modes"] = claim.claim.accessModes.joined(separator: "+")
+        if claim.worker != nil { fields["format"] = "tar" }
         if claim.claim.isBlock { fields["block"] = "true" }
         if case .local(_, let node) = claim.place { fields["node"] = node }
     }
@@ -55,7 +59,9 @@ package struct BackupLabel: Sendable, Equatable {
         fields = Dictionary(pairs) { $1 }
     }
 
-    package var tags: [String] { [Self.marker] + fields.map { "\($0)=\($1)" }.sorted() }
+    package var tags: [String] {
+        [isArchive ? Self.archiveMarker : Self.marker] + fields.map { "\($0)=\($1)" }.sorted()
+    }
 
     package var series: String { fields["series"] ?? "" }
     var consistency: Consistency { Consistency(rawValue: fields["consistency"] ?? "") ?? .live }
@@ -64,14 +70,18 @@ package struct BackupLabel: Sendable, Equatable {
     var sharedSeries: String? { fields["shared"] }
     /// The node's name and address, by which a user tells clusters apart.
     var writer: String? { fields["writer"] }
+    var writerName: Substring? { writer?.prefix(beforeByte: "@") }
     /// Of the PVC; empty for the cluster.
     package var uid: String { fields["uid"] ?? "" }
     package var isBlock: Bool { fields["block"] == "true" }
+    /// A worker's volume is one tar archive in the repository.
+    package var isArchive: Bool { fields["format"] == "tar" }
     var order: UInt64 { fields["order"].flatMap { UInt64($0) } ?? 0 }
     /// How many restores lie behind its cluster. Each has skipped revisions.
     var era: UInt64 { order / StoreCore.revisionsSkippedByRestore }
     /// Tells a copy that version 0.16's `snapshot restore` has made, which keeps the series.
-    var branch: String { "\(series).\(era)" }
+    /// A series with a parent is from a later version, and may have begun just before a skip.
+    var branch: String { "\(series).\(parentSeries == nil ? era : 0)" }
     /// Names a backup before restic has given it an ID. Only one run begins at a ledger's version.
     package var run: String { "\(series)-\(order)" }
     var node: String { fields["node"] ?? "" }

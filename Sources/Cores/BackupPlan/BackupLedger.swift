@@ -52,7 +52,7 @@ package enum BackupSubject: Sendable, Hashable, Comparable {
 package struct BackupLedger: Sendable, Equatable {
     /// Keys beside the records, which nodes of version 0.16 leave alone.
     package enum Note: String, Sendable {
-        case series, ancestors, sharedSeries, rehearsal
+        case series, ancestors, sharedSeries, lastOwn, rehearsal
         case damage, verifiedPart, verifiedAt
     }
 

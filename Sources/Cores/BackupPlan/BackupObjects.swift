@@ -1,3 +1,4 @@
+import APISchema
 import Base
 import JSON
 package import Objects
@@ -14,6 +15,8 @@ package struct BackupClaim: Sendable, Equatable {
     package static let annotation: String = "podmesh.io/backup"
     /// `false` declines the pause of its Pods.
     package static let pauseAnnotation: String = "podmesh.io/backup-pause"
+    /// A quantity that replaces the default of ``streamBytesMax``.
+    package static let limitAnnotation: String = "podmesh.io/backup-limit"
     /// The short ID of the backup that a PVC was last filled from.
     package static let restoredAnnotation: String = "podmesh.io/restored-from"
     /// Why one of ``BackupObjects/crowdedOut`` is not backed up.
@@ -22,8 +25,10 @@ package struct BackupClaim: Sendable, Equatable {
     package let claim: VolumeClaim
     /// Nil until the PVC and the volume name each other.
     package let volume: PersistentVolume?
-    /// A worker never gets the repository's credentials.
-    fileprivate var isOnWorker: Bool = false
+    /// The worker that has its volume. A server runs restic for it, and keeps the credentials.
+    package fileprivate(set) var worker: String?
+    /// A node that is too old for the backups of that worker.
+    fileprivate var outdatedNode: String?
 
     package init(_ claim: VolumeClaim, _ volume: PersistentVolume?) {
         self.claim = claim
@@ -38,6 +43,12 @@ package struct BackupClaim: Sendable, Equatable {
             let path = volume.localPath, let node = volume.homeNode
         else { return nil }
         return .local(path: path, node: node)
+    }
+
+    /// What a server takes from a worker for this PVC. Nothing holds a local volume to its size.
+    package var streamBytesMax: Int64 {
+        claim.metadata.annotations[Self.limitAnnotation].flatMap { Quantity($0)?.value }
+            ?? 2 * claim.requestedBytes + (1 << 30)
     }
 
     var isEphemeral: Bool { claim.metadata.controller?.kind == "Pod" }
@@ -62,7 +73,9 @@ package struct BackupClaim: Sendable, Equatable {
         if claim.metadata.annotations[Self.annotation] == "false" { return "it has opted out" }
         if isEphemeral { return "it is ephemeral" }
         if volume == nil { return "it is not bound" }
-        if isOnWorker { return "its volume is on a worker" }
+        if let outdatedNode {
+            return "its volume is on a worker, and \(outdatedNode) needs podmesh 0.17 for that"
+        }
         return place == nil ? "its class is neither local nor replicated" : nil
     }
 
@@ -99,10 +112,28 @@ package struct BackupObjects: Sendable {
     }
 
     private mutating func findWorkers() {
-        let workers: Set<String?> = Set(nodes.filter(\.isWorker).map(\.name))
-        for (uid, claim) in claims {
-            claims[uid]?.isOnWorker = workers.contains(claim.volume?.homeNode)
+        let workers: [String?: Node] = Dictionary(nodes.filter(\.isWorker).map { ($0.name, $0) }) {
+            $1
         }
+        let server: String? = outdatedServer
+        for (uid, claim) in claims {
+            let worker: Node? = claim.place == nil ? nil : workers[claim.volume?.homeNode]
+            claims[uid]?.worker = worker?.name
+            claims[uid]?.outdatedNode = worker.flatMap {
+                $0.release.supports(.workerVolumes) ? server : $0.name
+            }
+        }
+    }
+
+    /// One that would drop the records of workers' PVCs, and misread their backups.
+    var outdatedServer: String? {
+        nodes.first { !$0.isWorker && !$0.release.supports(.workerVolumes) }?.name
+    }
+
+    /// The node of a local PVC, if it has left the cluster.
+    package func lostNode(of target: BackupClaim) -> String? {
+        guard case .local(_, let name) = target.place, node(named: name) == nil else { return nil }
+        return name
     }
 
     package var sortedClaims: [BackupClaim] {

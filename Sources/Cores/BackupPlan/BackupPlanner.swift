@@ -5,8 +5,8 @@ import ReplicatedStorage
 
 /// Decides from the ledger what one node does next.
 ///
-/// A local PVC belongs to its node, a replicated one to the coordinator of replicated storage, and
-/// everything else to the first live server by name.
+/// A local PVC belongs to its server, a replicated one to the coordinator of replicated storage,
+/// and everything else, also the PVCs of workers, to the first live server by name.
 struct BackupPlanner: Sendable {
     /// A new PVC holds little, and its Pod may not be ready for its hooks.
     private static let firstDelay: Span = .minutes(60)
@@ -28,8 +28,15 @@ struct BackupPlanner: Sendable {
 
     var isCoordinator: Bool { Self.coordinator(view) == node }
 
-    private func owns(_ subject: BackupSubject) -> Bool {
-        switch (subject, objects.claim(of: subject)?.place) {
+    private func owns(_ subject: BackupSubject, besides running: [BackupSubject]) -> Bool {
+        if let worker = objects.claim(of: subject)?.worker {
+            // The former coordinator may still be at work there.
+            return isCoordinator && view.alive.contains(worker)
+                && !running.contains {
+                    ledger[$0]?.runner != node && objects.claim(of: $0)?.worker == worker
+                }
+        }
+        return switch (subject, objects.claim(of: subject)?.place) {
         case (_, .local(_, let home)): home == node
         case (_, .replicated): view.storageNode == node
         case (.claim, nil), (.restore, nil): false
@@ -62,7 +69,10 @@ struct BackupPlanner: Sendable {
         if record.flags.contains(.requested) { return true }
         if !record.error.isEmpty, let attempt = record.lastAttempt {
             // A restore from a damaged repository would download everything again and again.
-            let isUrgent: Bool = subject.isRestore ? ledger.damage == nil : subject == .repository
+            let isUrgent: Bool =
+                subject.isRestore
+                ? ledger.damage == nil && record.error != RestoreMethod.noData
+                : subject == .repository
             guard distance(to: attempt) >= (isUrgent ? .seconds(30) : .minutes(60)) else {
                 return false
             }
@@ -89,19 +99,34 @@ struct BackupPlanner: Sendable {
         }
     }
 
+    /// Whether backups give way to it. They do not to the retries of a restore that a worker can
+    /// make fail, nor to the search for a volume without a backup.
+    func preempts(_ subject: BackupSubject) -> Bool {
+        guard subject.isRestore, let record = ledger[subject], !record.snapshot.isEmpty else {
+            return false
+        }
+        return objects.claim(of: subject)?.worker == nil || record.error.isEmpty
+            || record.flags.contains(.requested)
+    }
+
     /// What this node could begin now: restores first, then the backups that have waited longest.
+    /// Workers come last, so that none can keep the servers from their turn.
     var dueSubjects: [BackupSubject] {
         let running: [BackupSubject] = ledger.records.filter(\.value.isRunning).map(\.key)
         guard !running.contains(where: \.isExclusive) else { return [] }
         let due: [(subject: BackupSubject, record: BackupRecord)] = ledger.sorted.filter {
-            !$1.isRunning && isDue($0, $1) && isWanted($0) && owns($0)
+            !$1.isRunning && isDue($0, $1) && isWanted($0) && owns($0, besides: running)
                 && (running.isEmpty || !$0.isExclusive)
         }
-        let backups: [(WallTime, BackupSubject)] = due.filter(\.subject.isBackup)
-            .map { ($1.lastAttempt ?? WallTime(seconds: 0), $0) }
-        let subjects: [BackupSubject] = due.map(\.subject)
-        return subjects.filter { !$0.isBackup && !$0.isExclusive } + backups.sorted(by: <).map(\.1)
-            + subjects.filter(\.isExclusive)
+        func rank(_ subject: BackupSubject) -> Int {
+            if objects.claim(of: subject)?.worker != nil, !preempts(subject) { return 3 }
+            return subject.isExclusive ? 2 : subject.isBackup ? 1 : 0
+        }
+        let turns: [(Int, Int64, BackupSubject)] = due.map { subject, record in
+            let takesTurns: Bool = subject.isBackup || rank(subject) == 3
+            return (rank(subject), takesTurns ? record.lastAttempt?.seconds ?? 0 : 0, subject)
+        }
+        return turns.sorted(by: <).map(\.2)
     }
 
     func warning(_ subject: BackupSubject, _ message: String) -> BackupAction {

@@ -64,7 +64,8 @@ package struct BackupReport: Sendable {
                 guard target.needsBackups, target.exclusion != nil else { continue }
                 add(
                     "PVC \(claim.title) is not backed up: \(reason)",
-                    "back it up in another way, and \(optOut)")
+                    target.worker == nil
+                        ? "back it up in another way, and \(optOut)" : "upgrade that node")
             } else {
                 addRow(claim.title, record, of: target)
             }
@@ -119,7 +120,7 @@ package struct BackupReport: Sendable {
         let interval: Span = objects.settings?.interval ?? .zero
         let delay: Span = age(record?.lastSuccess ?? record?.createdAt) - interval
         var problem: Problem? = record.flatMap { Self.doubt(about: $0, of: target) }
-        if case .local(_, let node) = target?.place, objects.node(named: node) == nil {
+        if let node = target.flatMap(objects.lostNode) {
             let rest: String =
                 record?.lastSuccess == nil
                 ? ", which has no backup" : " and run \"\(target?.command("restore") ?? "")\""
@@ -181,6 +182,15 @@ package struct BackupReport: Sendable {
                 target.volume?.image == nil ? target.releaseCommand : "delete the PVC"
             return ("it has no backup to restore", "to start without its data, \(release)")
         }
+        if record.snapshot.isEmpty, record.lastSuccess == nil {
+            let state: String =
+                "it has no backup, but its volume may have survived on \(record.home)"
+            return (
+                record.error.isEmpty ? state : record.error,
+                "join \(record.home) with its disk; or, to start on whatever it has, "
+                    + target.releaseCommand
+            )
+        }
         let wait: String = "wait; \"podmesh backup list\" shows the progress"
         if record.isRunning {
             return ("\(sizeText(record.progress)) written on \(record.runner)", wait)
@@ -197,6 +207,14 @@ package struct BackupReport: Sendable {
             return (
                 "waiting for node \(record.home)",
                 "join it, or run \"kubectl delete node \(record.home)\" to use another"
+            )
+        }
+        if let worker = target.worker, objects.node(named: worker)?.isReady == false,
+            record.lastSuccess == nil
+        {
+            return (
+                "waiting for node \(worker)",
+                "start it; \"podmesh doctor\" there says what it needs"
             )
         }
         if record.lastSuccess != nil, !record.defect.isEmpty {

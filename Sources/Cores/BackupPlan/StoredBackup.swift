@@ -82,7 +82,9 @@ package struct RepositoryListing: Sendable {
 
     package init(_ entries: [JSON], unreadable: String? = nil) {
         self.unreadable = unreadable
-        backups = entries.compactMap { StoredBackup($0) }
+        backups = entries.compactMap {
+            StoredBackup($0) ?? StoredBackup($0, marker: BackupLabel.archiveMarker)
+        }
         let all: [StoredBackup] = entries.compactMap {
             StoredBackup($0, marker: BackupReceipt.marker)
         }

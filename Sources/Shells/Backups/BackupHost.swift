@@ -1,6 +1,9 @@
+import BackupPlan
 package import ContainerRuntime
+import Kubelet
 package import Logging
 package import Raft
+import ReplicatedStorage
 package import Store
 package import StoreViews
 
@@ -24,5 +27,20 @@ package struct BackupHost: Sendable {
     ) {
         (self.logger, self.runtime, self.observe) = (logger, runtime, observe)
         (self.currentState, self.warn) = (currentState, warn)
+    }
+
+    /// Its output stays out of the error, since it may hold secrets.
+    func run(_ hook: BackupHook, attempts: Int = 10) async throws {
+        let request: RuntimeRequest = .execSync(
+            id: hook.containerID, command: hook.command, timeout: hook.timeout)
+        switch await runtime.perform(request) {
+        case .success(.execution(let code, _)) where code != 0:
+            throw StorageError("it exited with \(code)")
+        case .success: return
+        case .failure(let error) where error.code == .unavailable && attempts > 1:
+            try await Task.sleep(for: .seconds(1))
+            try await run(hook, attempts: attempts - 1)
+        case .failure(let error): throw error
+        }
     }
 }

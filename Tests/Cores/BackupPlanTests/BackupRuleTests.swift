@@ -329,7 +329,54 @@ import Testing
         #expect(error?.description.contains("@10.0.0.9 since") == true)
         let origin = try ClusterRestorePlan.choose(among: world.backups, BackupChoice(until: time))
         #expect(origin.time <= time)
-        try world.restoreCluster(series: series)
+        for var choice in [BackupChoice(series: series), BackupChoice(until: clone.wall)] {
+            #expect(throws: StorageError.self) {
+                try ClusterRestorePlan.choose(among: world.backups, choice)
+            }
+            choice.acceptsNewAddress = true
+            #expect(try ClusterRestorePlan.choose(among: world.backups, choice).time > time)
+        }
+    }
+
+    @Test mutating func `a namespace restore sees none of a clone's backups`() throws {
+        var clone = world.cloned()
+        (clone.address, clone.data[files]) = ("10.0.0.9", "the clone's")
+        world.share(with: &clone) { $0.settle(afterHours: 24) }
+        // Before this cluster has left the series, and afterwards.
+        for _ in 0..<2 {
+            let own = try #require(world.objects.ledger)
+                .withoutClones(world.backups)
+                .map { world.repository[$0.id] }
+            #expect(world.repository.contents.contains("the clone's"))
+            #expect(own.contains("files 1") && !own.contains("the clone's"))
+            world.settle(afterHours: 25)
+        }
+    }
+
+    @Test(arguments: ["10.0.0.8", "10.0.0.9"])
+    mutating func `a restore by time takes a moved node's backups, and no clone's`(address: String)
+        throws
+    {
+        let beforeMove = world.wall
+        (world.address, world.data[files]) = ("10.0.0.8", "files 2")
+        pass(days: 1)
+        var clone = world.cloned()
+        (clone.address, clone.data[files]) = (address, "the clone's")
+        world.share(with: &clone) { $0.settle(afterHours: 24) }
+        world.data[files] = "files 3"
+        world.settle(afterHours: 30)
+        #expect(try chosen() == "files 3" && world.repository.contents.contains("the clone's"))
+        #expect(try chosen(until: clone.wall) == "files 2")
+        #expect(try chosen(until: beforeMove) == "files 1")
+    }
+
+    @Test mutating func `a series that begins before revisions are skipped is one`() throws {
+        let patch = try #require(world.objects.ledger).patch(beginning: "next", isShared: false)
+        world.apply(.patch(BackupLedger.key, patch))
+        world.settle()
+        world.revision += 1_000_000_000
+        pass(days: 1)
+        try world.restoreCluster(series: "next")
     }
 
     @Test mutating func `a copy that 0.16 has restored does not outrank the original`() throws {

@@ -30,6 +30,8 @@ struct BackupWorld {
     var ignoresCancel = false
     var failingHooks: Set<String> = []
     var unreadable: Set<String> = []
+    /// Workers that fail each restore.
+    var refusing: Set<String> = []
 
     /// The contents of each PVC, by its UID.
     var data: [String: String] = [:]
@@ -119,6 +121,18 @@ struct BackupWorld {
         guard key.resource != .configMaps, !isBatching else { return }
         objects.nodes = all()
         objects.setClaims(all(), volumes: all())
+    }
+
+    /// Upgrades all nodes, and makes this one a worker.
+    mutating func makeWorker(_ worker: String) {
+        for name in names { setVersion("0.17.0", of: name) }
+        let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
+        apply(.patch(ObjectKey(.nodes, name: worker), labels))
+    }
+
+    mutating func setVersion(_ version: JSON, of name: String) {
+        let patch: JSON = ["metadata": ["annotations": [Node.versionAnnotation: version]]]
+        apply(.patch(ObjectKey(.nodes, name: name), patch))
     }
 
     /// Without a node, a replicated one.
@@ -336,7 +350,7 @@ struct BackupWorld {
         )
         var dice = random
         view.spareSeries = String(dice.uuid().prefix(8))
-        view.storageNode = view.alive.max()
+        view.storageNode = view.alive.filter { objects.node(named: $0)?.isWorker != true }.max()
         (view.isCurrent, view.objects) = (true, objects)
         return view
     }
@@ -368,6 +382,7 @@ struct BackupWorld {
 
     private mutating func perform(_ action: BackupAction, on name: String) -> BackupResult {
         if action.usesRepository, !isRepositoryUp { return .failure(StorageError("unreachable")) }
+        #expect(!action.usesRepository || objects.node(named: name)?.isWorker != true)
         switch action {
         case .cleanUp: return .success(.hooks(members[name]?.owed ?? []))
         case .write(let write):
@@ -394,7 +409,7 @@ struct BackupWorld {
             return save(target?.claim, label, options, on: name)
         case .confirm(let target, let receipt):
             #expect(
-                !receipt.tags.contains("consistency=hooks")
+                !receipt.tags.contains("consistency=hooks") || target?.worker != nil
                     || frozen.contains(target?.claim.name ?? ""))
             _ = repository.add("", host: "receipt", receipt.tags, at: wall, &random)
         case .list: return .success(.listing(repository.listing))
@@ -406,6 +421,7 @@ struct BackupWorld {
         case .check(let scope): return .success(repository.check(scope))
         case .readBack(let id): if repository.isDamaged(id) { return .success(.damage("bad pack")) }
         case .inspect(let target):
+            if refusing.contains(target.worker ?? "") { return .failure(StorageError("refused")) }
             let uid = target.claim.uid
             var state = VolumeState(
                 hasData: data[uid].map { $0 != "half" } ?? false, stamp: stamps[uid],
@@ -447,6 +463,10 @@ struct BackupWorld {
         held[id] = contents
         var saved = SavedBackup(id: id, size: Int64(contents.count))
         if claim != nil { saved.stamp = stamps[label.uid] }
+        for (index, hook) in options.hooks.enumerated() where failingHooks.contains(hook.command[0])
+        {
+            saved.hookFailures[index] = "exit 1"
+        }
         if isFlawed { saved.flaw = "cannot read a file" }
         if isTorn == true {
             saved.tear = options.pauseMax == .zero ? .noPause("declined") : .changed

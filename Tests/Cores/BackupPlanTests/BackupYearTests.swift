@@ -24,9 +24,10 @@ import Testing
     private var damagedAt = 0
     private var okCount = 0
 
-    @Test(arguments: UInt64(1)...12)
+    @Test(arguments: UInt64(1)...18)
     mutating func `ok means that the data comes back`(seed: UInt64) throws {
         world = BackupWorld(seed: seed)
+        if seed > 12 { world.makeWorker("b") }
         world.apply(.patch(ClusterSettings.key, ["data": ["restic.verifyDays": "2"]]))
         for name in names { world.addClaim(name, on: nodes[name]) }
         world.settle(afterHours: 1)

@@ -41,7 +41,7 @@ import Testing
         #expect(world.objects.claims[claim.uid]?.volume?.homeNode == "b")
     }
 
-    @Test mutating func `a worker's PVC is not covered, and its old backup comes back on a server`()
+    @Test mutating func `a 0.16 worker's PVC is not covered, and comes back on a server`()
         throws
     {
         let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]

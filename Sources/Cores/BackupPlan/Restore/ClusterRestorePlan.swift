@@ -28,8 +28,8 @@ package struct ClusterRestorePlan: Sendable {
         guard let chosen = try snapshots.choose(choice, ledger) else {
             throw StorageError("the repository has no backup of a cluster\(choice.text)")
         }
-        if choice.series == nil, choice.limit == nil {
-            try all.checkWriters(of: chosen.label.series)
+        if !choice.acceptsNewAddress {
+            try all.checkWriters(of: chosen.label.series, until: choice.limit)
         }
         return chosen
     }
@@ -58,9 +58,14 @@ package struct ClusterRestorePlan: Sendable {
                 record.home = pending?.home ?? (target.volume == nil ? backup.label.node : "")
                 record.survivors = VolumeState.runs(from: backup.label.run, in: sources.lineage)
             }
-            hold(target, record)
+            // What an unfinished restore has left is not the volume that its Pods knew.
+            let maySurvive: Bool = target.claim.restoreHold == nil || pending?.snapshot == ""
+            hold(target, record, maySurvive: maySurvive)
             claims.append((target.claim.title, backup))
-            lines.append(sources.line(target.claim.title, backup))
+            let isSought: Bool = backup == nil && records.last?.0 == .restore(target.claim.uid)
+            lines.append(
+                sources.line(target.claim.title, backup)
+                    + (isSought ? ", unless its node returns with the data" : ""))
         }
         lines += sources.lines(besides: Set(claims.filter { $1 != nil }.map(\.title)))
         // Storage starts anew. A storage node that has survived puts its Secret back.
@@ -77,11 +82,14 @@ package struct ClusterRestorePlan: Sendable {
         ledger["metadata"]?["annotations"] = [Self.originAnnotation: .string(origin.shortID)]
         ledger["data"]?[BackupLedger.Note.ancestors.rawValue] =
             .string(sources.lineage.joined(separator: " "))
+        if let ids = objects.ledger?.notes[.lastOwn] {
+            ledger["data"]?[BackupLedger.Note.lastOwn.rawValue] = .string(ids)
+        }
         if isRehearsal { ledger["data"]?[BackupLedger.Note.rehearsal.rawValue] = "true" }
         changes.append((BackupLedger.key, ledger))
     }
 
-    private mutating func hold(_ target: BackupClaim, _ wanted: BackupRecord) {
+    private mutating func hold(_ target: BackupClaim, _ wanted: BackupRecord, maySurvive: Bool) {
         var (json, record): (JSON, BackupRecord) = (target.claim.json, wanted)
         let hasBackup: Bool = !record.snapshot.isEmpty
         if case .local(_, let node) = target.place, var volume = target.volume {
@@ -97,7 +105,10 @@ package struct ClusterRestorePlan: Sendable {
         json[path: ["metadata", "annotations", RestoreHold.annotation]] =
             .string(RestoreHold.held.rawValue)
         changes.append((target.claim.key, json))
-        if hasBackup { records.append((.restore(target.claim.uid), record)) }
+        let hasRoom: Bool = records.count < BackupLedger.claimsMax
+        if hasBackup || (maySurvive && !record.home.isEmpty && hasRoom) {
+            records.append((.restore(target.claim.uid), record))
+        }
     }
 
     /// Points the settings and the Secret at the repository that the restore reads.

@@ -7,6 +7,8 @@ package import ReplicatedStorage
 package struct BackupChoice: Sendable {
     package var series: String?
     package var limit: WallTime?
+    /// The user says that a node with two addresses has moved, and was not cloned.
+    package var acceptsNewAddress: Bool = false
 
     package init(series: String? = nil, until limit: WallTime? = nil) {
         (self.series, self.limit) = (series, limit)
@@ -47,9 +49,10 @@ package struct RestoreRequest: Sendable {
             throw StorageError("a restore needs podmesh 0.16 on all nodes; upgrade \(old.name)")
         }
         let title: String = "\(source.namespace)/\(source.name)"
-        let own: [StoredBackup] = all.without(objects.ledger?.unusable ?? [])
+        let offered: [StoredBackup]? =
+            choice.series == nil ? objects.ledger?.withoutClones(all) : nil
+        let own: [StoredBackup] = (offered ?? all).without(objects.ledger?.unusable ?? [])
             .filter { $0.label.title == title }
-            .filter { choice.series != nil || objects.ledger?.isForeign($0) != true }
         guard let backup = try own.choose(choice, objects.ledger) else {
             throw StorageError("PVC \(title) has no backup\(choice.text)")
         }
@@ -63,14 +66,15 @@ package struct RestoreRequest: Sendable {
         let isReplicated: Bool =
             existing?.volume.map { $0.image != nil } ?? storage?.isReplicated ?? false
         let former: Node? = objects.node(named: backup.label.node)
-        let isHomeReady: Bool = former?.isReady == true && former?.isWorker == false
+        let isHomeReady: Bool = former?.isReady == true && former?.takesRestores == true
         home = isReplicated ? "" : isHomeReady ? backup.label.node : node
 
         let advice: String = "delete the PVC, or restore into another with --as"
         if existing?.volume == nil, !isReplicated, storage?.isLocal != true {
             throw StorageError(
                 "the StorageClass \"\(claim.className ?? "")\" is missing, or neither local nor "
-                    + "replicated; create PVC \(key.name) with such a class first")
+                    + "replicated; create PVC \(key.name) with such a class first, or see --class "
+                    + "in \"podmesh storage enable --help\"")
         }
         if existing?.volume != nil, existing?.place == nil {
             throw StorageError("PVC \(key.name) is neither local nor replicated; \(advice)")
@@ -78,8 +82,16 @@ package struct RestoreRequest: Sendable {
         if case .local(_, let own) = existing?.place, objects.node(named: own)?.isReady != true {
             throw StorageError("PVC \(key.name) is on \(own), which is not Ready; \(advice)")
         }
-        if case .local(_, let own) = existing?.place, objects.node(named: own)?.isWorker == true {
-            throw StorageError("PVC \(key.name) is on \(own), which is a worker; \(advice)")
+        if let own = existing?.worker, objects.node(named: own)?.takesRestores == false {
+            throw StorageError(
+                "PVC \(key.name) is on \(own), which is a worker without podmesh 0.17; upgrade it, "
+                    + advice)
+        }
+        if let old = objects.outdatedServer,
+            backup.label.isArchive
+                || objects.node(named: existing?.volume?.homeNode ?? home)?.isWorker == true
+        {
+            throw StorageError("this restore needs podmesh 0.17 on all servers; upgrade \(old)")
         }
         guard !claim.isBeingDeleted else {
             throw StorageError("PVC \(key.name) is being deleted; wait until it is gone")
@@ -87,9 +99,7 @@ package struct RestoreRequest: Sendable {
         guard claim.isBlock == backup.label.isBlock else {
             throw StorageError("PVC \(key.name) has another volumeMode than the backup; \(advice)")
         }
-        // A local PVC may hold more than it has requested, and ext4 needs room of its own.
-        let needed: Int64 = max(
-            backup.label.bytes, backup.label.node.isEmpty ? 0 : (backup.size ?? 0) / 4 &* 5)
+        let needed: Int64 = backup.bytesNeeded(in: claim)
         guard !isReplicated || claim.requestedBytes >= needed else {
             throw StorageError(
                 "PVC \(key.name) is smaller than the backup's \(sizeText(needed)); "
@@ -184,6 +194,10 @@ package struct RestoreRequest: Sendable {
     }
 }
 
+extension Node {
+    fileprivate var takesRestores: Bool { !isWorker || release.supports(.workerVolumes) }
+}
+
 extension [StoredBackup] {
     /// Of one PVC's backups, the newest sound one that the user may prefer to the chosen.
     func alternative(to chosen: StoredBackup) -> StoredBackup? {
@@ -195,6 +209,13 @@ extension [StoredBackup] {
 }
 
 extension StoredBackup {
+    /// The size of a replicated PVC that holds it. A local PVC may hold more than it has requested,
+    /// ext4 needs room of its own, and CephFS counts the holes in files.
+    fileprivate func bytesNeeded(in claim: VolumeClaim) -> Int64 {
+        let isAlike: Bool = label.node.isEmpty && label.claim(claim.key).isShared == claim.isShared
+        return max(label.bytes, isAlike ? 0 : (size ?? 0) / 4 &* 5)
+    }
+
     /// Sentences to add to the summary of its restore.
     func warning(alternative: StoredBackup?) -> String {
         (isSound ? "" : " IT MAY BE INCONSISTENT; Pods wait until you accept it.")

@@ -17,7 +17,9 @@ package struct RestoreSources: Sendable {
     ) {
         (self.origin, self.ledger, self.limit) = (origin, ledger, limit)
         lineage = ledger?.lineage ?? [origin.label.series]
-        let own: [StoredBackup] = all.filter { ledger?.isOfRestoredCopy($0) != true }
+        let own: [StoredBackup] = (ledger?.withoutFormerClones(all) ?? all).filter {
+            ledger?.isOfRestoredCopy($0) != true
+        }
         byTitle = Dictionary(grouping: own.without(ledger?.discarded ?? []), by: \.label.title)
     }
 

@@ -4,7 +4,7 @@ import Objects
 import ReplicatedStorage
 
 /// How one attempt reads a volume.
-package struct SaveOptions: Sendable, Equatable {
+package struct SaveOptions: Sendable, Equatable, Codable {
     /// From 1.
     package var attempt: Int = 1
     /// The UIDs of the Pods to pause, and what their probes connect to or run in.
@@ -18,8 +18,12 @@ package struct SaveOptions: Sendable, Equatable {
     package var readsAllFiles: Bool = false
     /// The volume's last backup, and the start of each later series. Empty before the first.
     var expectedRuns: [String] = []
+    /// A worker runs these itself around each attempt, so its post hooks need no server.
+    package var hooks: [BackupHook] = []
 
     package init() {}
+
+    package var hooksTimeout: Span { hooks.reduce(.zero) { $0 + $1.timeout } }
 
     /// Whether a volume with this stamp has missed its last backup. It then keeps the stamp, which
     /// is the only evidence until the ledger has the warning.
@@ -31,9 +35,9 @@ package struct SaveOptions: Sendable, Equatable {
 }
 
 /// A snapshot that restic has written. It counts only once it has a ``BackupReceipt``.
-package struct SavedBackup: Sendable, Equatable {
+package struct SavedBackup: Sendable, Equatable, Codable {
     /// Why it does not hold one instant.
-    package enum Tear: Sendable, Equatable {
+    package enum Tear: Sendable, Equatable, Codable {
         /// A file that was not copied aside has changed.
         case changed
         case noPause(String)
@@ -50,6 +54,8 @@ package struct SavedBackup: Sendable, Equatable {
     package var pause: Span?
     /// The ``VolumeState/stamp`` of a local volume afterwards.
     package var stamp: String?
+    /// By their index in ``SaveOptions/hooks``.
+    package var hookFailures: [Int: String] = [:]
 
     package init(id: String, size: Int64) { (self.id, self.size) = (id, size) }
 }
@@ -87,6 +93,8 @@ struct BackupAttempt: Sendable {
                 + (pod.usesHostNetwork ? ["127.0.0.1", "localhost"] : [])
         }
     }
+
+    mutating func setHooks(_ hooks: [BackupHook]) { options.hooks = hooks }
 
     /// Returns whether to try again.
     mutating func onSaved(_ backup: SavedBackup) -> Bool {

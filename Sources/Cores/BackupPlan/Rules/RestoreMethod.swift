@@ -3,7 +3,7 @@ import Objects
 import ReplicatedStorage
 
 /// What a node finds where it is to restore.
-package struct VolumeState: Sendable, Equatable {
+package struct VolumeState: Sendable, Equatable, Codable {
     package var hasData: Bool
     /// The last run that has backed it up or restored it, as `SERIES-ORDER`.
     package var stamp: String?
@@ -32,7 +32,7 @@ package struct VolumeState: Sendable, Equatable {
     }
 }
 
-package struct RestoreOptions: Sendable, Equatable {
+package struct RestoreOptions: Sendable, Equatable, Codable {
     /// restic's short ID of the backup.
     package let id: String
     package let method: RestoreMethod
@@ -43,7 +43,7 @@ package struct RestoreOptions: Sendable, Equatable {
 }
 
 /// The rule that a restore never makes things worse.
-package enum RestoreMethod: Sendable, Equatable {
+package enum RestoreMethod: Sendable, Equatable, Codable {
     /// The old data is replaced once all of the new is on the node's disk.
     case staged
     /// The same, but the old directory stays under another name. Nobody has agreed to its loss.
@@ -51,10 +51,17 @@ package enum RestoreMethod: Sendable, Equatable {
     /// The volume is erased first. If it has data, the backup is read back before.
     case inPlace
 
+    static let noData: String = "it has no backup to restore, and its node has none of its data"
+
     /// Nil if the volume has survived, and needs no restore.
     init?(_ record: BackupRecord, to target: BackupClaim, _ state: VolumeState)
         throws(StorageError)
     {
+        guard !record.snapshot.isEmpty else {
+            // Without a backup, whatever has survived is the only copy.
+            guard state.hasData else { throw StorageError(Self.noData) }
+            return nil
+        }
         let isLocal: Bool = target.volume?.image == nil
         guard state.hasData else {
             self = isLocal ? .staged : .inPlace

@@ -41,6 +41,42 @@ extension BackupLedger {
                 && record.snapshot != backup.firstID)
     }
 
+    /// Without the backups that a clone has added to this series, or to one that both have left.
+    package func withoutClones(_ all: [StoredBackup]) -> [StoredBackup] {
+        withoutFormerClones(all).filter { !isForeign($0) }
+    }
+
+    /// In a series that this cluster has left, a clone's backups come after this cluster's last
+    /// ones, or from another address of a node after that node's first.
+    func withoutFormerClones(_ all: [StoredBackup]) -> [StoredBackup] {
+        let ids: Set<String> = Set(lastOwnIDs)
+        let last: [StoredBackup] = all.filter { ids.contains($0.firstID) }
+        var foreign: Set<String> = []
+        for (series, own) in Dictionary(grouping: last.map(\.label), by: \.series) {
+            let shared: [StoredBackup] = all.filter { $0.label.series == series }
+            let writers: Set<String> = Set(own.compactMap(\.writer))
+            func isOwn(_ label: BackupLabel) -> Bool { label.writer.map(writers.contains) ?? true }
+            let ends: [String: UInt64] = Dictionary(
+                own.map { ($0.uid, $0.order) }, uniquingKeysWith: max)
+            let starts: [Substring?: UInt64] = Dictionary(
+                shared.map(\.label).filter(isOwn).map { ($0.writerName, $0.order) },
+                uniquingKeysWith: min)
+            for backup in shared where !ids.contains(backup.firstID) {
+                let label: BackupLabel = backup.label
+                let start: UInt64? = isOwn(label) ? nil : starts[label.writerName]
+                if label.order >= min(ends[label.uid] ?? .max, start ?? .max) {
+                    foreign.insert(backup.id)
+                }
+            }
+        }
+        return all.filter { !foreign.contains($0.id) }
+    }
+
+    /// Of each subject's last backup whenever this cluster left a shared series, the newest first.
+    private var lastOwnIDs: [String] {
+        (notes[.lastOwn] ?? "").splitBytes(separator: " ").map(String.init)
+    }
+
     /// A merge patch of the ConfigMap. Everything is backed up again, and no run or pending
     /// deletion carries over.
     package func patch(beginning name: String, isShared: Bool) -> JSON {
@@ -50,9 +86,12 @@ extension BackupLedger {
             (record.runner, record.run) = ("", "")
             return (subject, record)
         }
+        let last: [String] = sorted.filter { isShared && $0.subject.isBackup }.map(
+            \.record.snapshot)
         let notes: Notes = [
             .series: name, .ancestors: lineage.joined(separator: " "),
             .sharedSeries: isShared ? series : "",
+            .lastOwn: (last + lastOwnIDs).prefix(2 * Self.claimsMax).joined(separator: " "),
         ]
         return patch(changes, notes, discarding: [], pruned: discarded.sorted())
     }
@@ -101,8 +140,9 @@ extension [StoredBackup] {
 
     /// Throws if a node has written the series from two addresses. Only the user knows whether it
     /// has moved, or whether a clone has written and the original has not run since.
-    func checkWriters(of series: String) throws(StorageError) {
+    func checkWriters(of series: String, until limit: WallTime?) throws(StorageError) {
         let own: [StoredBackup] = filter { $0.label.series == series }
+            .filter { $0.time.seconds <= limit?.seconds ?? .max }
             .sorted { $0.label.order > $1.label.order }
         var later: [Substring: String] = [:]
         for backup in own {
@@ -112,8 +152,8 @@ extension [StoredBackup] {
             else { continue }
             throw StorageError(
                 "\(writer) has written backups until \(backup.time.rfc3339), and \(next) since; if "
-                    + "that is the same node, add --series \(series); if it is a clone, add --at "
-                    + "with a time before it first ran")
+                    + "that is the same node, add --accept-new-address; if it is a clone, give "
+                    + "--at with a time before it first ran")
         }
     }
 }

@@ -81,7 +81,9 @@ extension BackupObjects {
         for target in sortedClaims {
             let (uid, title): (String, String) = (target.claim.uid, target.claim.title)
             let isHeld: Bool = target.claim.restoreHold != nil
-            if isHeld, let restore = ledger?[.restore(uid)], restore.lastSuccess == nil {
+            if isHeld, let restore = ledger?[.restore(uid)], restore.lastSuccess == nil,
+                !restore.snapshot.isEmpty
+            {
                 throw StorageError(
                     "PVC \(title) is being restored; let that end, or cancel it with "
                         + "\"\(target.releaseCommand)\"")

@@ -30,7 +30,7 @@ extension BackupAdministration {
             try await request.requireUnused(by: api.list(in: source.namespace))
             say(request.summary)
             try confirm()
-            try await api.perform(request.hold)
+            try await api.restore(request.hold)
             do {
                 try await request.requireUnused(by: api.list(in: source.namespace))
             } catch {

@@ -34,8 +34,13 @@ package struct BackupAdministration: Sendable {
         return restic
     }
 
-    package func backups(_ objects: BackupObjects) async throws -> [StoredBackup] {
-        try await restic(objects).listPatiently(say: say).without(objects.ledger?.discarded ?? [])
+    func backups(_ objects: BackupObjects) async throws -> [StoredBackup] {
+        try await allBackups(objects).without(objects.ledger?.discarded ?? [])
+    }
+
+    /// With those that pruning has yet to remove.
+    package func allBackups(_ objects: BackupObjects) async throws -> [StoredBackup] {
+        try await restic(objects).listPatiently(say: say)
     }
 
     /// For `podmesh doctor`: each PVC's last success, and the problems.
@@ -134,7 +139,10 @@ package struct BackupAdministration: Sendable {
         for target in objects.sortedClaims where claim ?? target.claim.key == target.claim.key {
             let held: String? = target.claim.restoreHold.map { _ in "it is being restored" }
             let limit: String? = crowdedOut.contains(target.claim.uid) ? BackupClaim.overLimit : nil
-            if let reason = held ?? limit ?? target.exclusion {
+            let gone: String? = objects.lostNode(of: target).map {
+                "its node \($0) is gone; see \"podmesh doctor\""
+            }
+            if let reason = held ?? limit ?? target.exclusion ?? gone {
                 say("\(target.claim.title): not covered: \(reason)")
             } else {
                 subjects.append(.claim(target.claim.uid))
@@ -164,8 +172,7 @@ package struct BackupAdministration: Sendable {
     {
         let objects: BackupObjects = try await objects()
         try requireWritable(objects)
-        // With those that an earlier attempt has failed to remove.
-        let chosen: [StoredBackup] = try await restic(objects).listPatiently(say: say)
+        let chosen: [StoredBackup] = try await allBackups(objects)
             .forgettable(of: claim, series: series, objects)
         let titles: [String] = Set(chosen.map(\.label.title)).sorted()
         say("This deletes \(chosen.count) backups for good, of \(titles.joined(separator: ", ")).")

@@ -34,7 +34,8 @@ package struct NamespaceRestore {
                 "namespace \(namespace.name) is being deleted; wait until it is gone")
         }
         let objects: BackupObjects = try await administration.objects()
-        let all: [StoredBackup] = try await administration.backups(objects)
+        var all: [StoredBackup] = try await administration.backups(objects)
+        if choice.series == nil, let ledger = objects.ledger { all = ledger.withoutClones(all) }
         let (origin, snapshot): (StoredBackup, Snapshot) = try await find(all, choice, objects)
         let sources: RestoreSources = RestoreSources(
             all, origin, snapshot[BackupLedger.key]?.object.map(BackupLedger.init),
@@ -68,7 +69,7 @@ package struct NamespaceRestore {
                 continue
             }
             if missing.contains(where: { $0.key == claim.key }) {
-                try await api.perform(request.hold)
+                try await api.restore(request.hold)
             }
             restoring.append((try await administration.record(request), request.backup))
         }
@@ -182,7 +183,7 @@ package struct NamespaceRestore {
             json[path: ["metadata", "annotations", RestoreHold.annotation]] =
                 .string(RestoreHold.held.rawValue)
         }
-        try await api.perform(.create(.persistentVolumeClaims, json))
+        try await api.restore(.create(.persistentVolumeClaims, json))
     }
 
     // MARK: Objects
@@ -192,7 +193,7 @@ package struct NamespaceRestore {
         var failure: String = ""
         for json in item.candidates {
             do {
-                try await api.perform(.create(item.key.resource, json))
+                try await api.restore(.create(item.key.resource, json))
                 // The cluster creates the ServiceAccount `default` itself, without its Secrets.
                 if item.key.resource == .serviceAccounts {
                     try await api.perform(.patch(item.key, json))

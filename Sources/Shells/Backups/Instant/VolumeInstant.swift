@@ -9,10 +9,12 @@ import ReplicatedStorage
 
 /// One attempt to back up a local volume as it was at one instant. It blocks.
 ///
-///     survey ──► pause, and build a view ──► restic reads it ──► has anything in it changed?
+///     survey ──► pause, and build a view ──► read it ──► has anything in it changed?
 ///
 /// The last step alone decides the result, so a volume that keeps still needs no pause.
 struct VolumeInstant: Sendable {
+    /// Saves the directory ``ResticProcess/volumeName`` in the one that it gets.
+    typealias Reader = @Sendable (String) throws -> SavedBackup
     private typealias Unshare = @convention(c) (Int32) -> Int32
 
     private static let unshare: Unshare = unsafeBitCast(dlsym(nil, "unshare"), to: Unshare.self)
@@ -24,27 +26,28 @@ struct VolumeInstant: Sendable {
     let gate: ProbeGate
     /// What copies must leave free on the volume's disk.
     let reserveBytes: Int
-    let restic: ResticProcess
+    let supervisor: ResticProcess.Supervisor
+    let read: Reader
 
     private var parent: String { LocalVolumeIdentity(path: path).parent }
     private var staging: String { BackupWorkspace.staging(in: parent) }
     private var spareBytes: Int { (FileSystemHealth.freeBytes(at: parent) ?? .max) - reserveBytes }
 
-    func save(_ label: BackupLabel) throws -> SavedBackup {
+    func save() throws -> SavedBackup {
         try? FileTree.remove(staging)
         defer { try? FileTree.remove(staging) }
         return try Self.withPrivateMounts {
-            try BackupWorkspace.withVolume(path, isReadOnly: true) { try save(in: $0, label) }
+            try BackupWorkspace.withVolume(path, isReadOnly: true) { try save(in: $0) }
         }
     }
 
-    private func save(in directory: String, _ label: BackupLabel) throws -> SavedBackup {
+    private func save(in directory: String) throws -> SavedBackup {
         let volume: String = "\(directory)/\(ResticProcess.volumeName)"
         let window: ChangeWindow = try ChangeWindow(on: path)
         var steps: Int64 = 0
         func tick() throws {
             steps += 1
-            try restic.supervisor(steps << 10, 0)
+            try supervisor(steps << 10, 0)
         }
         var tear: SavedBackup.Tear = .changed
         var shown: (own: Set<Inode>, pause: Span)?
@@ -55,7 +58,7 @@ struct VolumeInstant: Sendable {
             try tick()
             if !(error is VolumeView.Disturbed) { tear = .noPause("\(error)") }
         }
-        var saved: SavedBackup = try restic.save(volumeIn: directory, label, options)
+        var saved: SavedBackup = try read(directory)
         (saved.start, saved.pause) = (window.start, shown?.pause)
         if try hasChanged(volume, window, besides: shown?.own ?? [], tick) { saved.tear = tear }
         return saved

@@ -2,12 +2,10 @@ import BackupPlan
 import Base
 import Ceph
 import ClusterSetup
-import ContainerRuntime
 import Disk
 import Glibc
 import HostSystem
 import JSON
-import Kubelet
 import NodeConfiguration
 import Objects
 import Raft
@@ -31,11 +29,10 @@ struct BackupRunner: Sendable {
             return .hooks(try await onThreadOfItsOwn { BackupWorkspace.cleanUp(configuration) })
         case .write(let write): try await api.perform(write)
         case .warn(let warning): try await report(warning)
-        case .listPods(let namespace):
-            let node: String = configuration.name.text
+        case .listPods(let namespace, let node):
             return .pods(try await api.list(in: namespace, where: "spec.nodeName%3D\(node)"))
         case .oweHooks(let hooks): try await onThreadOfItsOwn { try BackupWorkspace.owe(hooks) }
-        case .runHook(let hook): try await run(hook)
+        case .runHook(let hook): try await host.run(hook)
         case .open(let mayCreate):
             return .locks(try await withRestic { try $0.open(mayCreate: mayCreate) })
         case .unlock(let ids): try await withRestic { try $0.unlock(ids) }
@@ -81,35 +78,14 @@ struct BackupRunner: Sendable {
         try await api.perform(.create(resource, event))
     }
 
-    /// Its output stays out of the error, since it may hold secrets.
-    private func run(_ hook: BackupHook, attempts: Int = 10) async throws {
-        let request: RuntimeRequest = .execSync(
-            id: hook.containerID, command: hook.command, timeout: hook.timeout)
-        switch await host.runtime.perform(request) {
-        case .success(.execution(let code, _)) where code != 0:
-            throw StorageError("it exited with \(code)")
-        case .success: return
-        case .failure(let error) where error.code == .unavailable && attempts > 1:
-            try await Task.sleep(for: .seconds(1))
-            try await run(hook, attempts: attempts - 1)
-        case .failure(let error): throw error
-        }
-    }
-
     func replicated(_ target: BackupClaim) -> ReplicatedVolume? {
         guard let volume = target.volume, let image = volume.image else { return nil }
         return ReplicatedVolume(
             configuration, name: volume.name, image: image, isBlock: target.claim.isBlock)
     }
 
-    /// Only a directory that this node's provisioner has made: the API could name any other.
-    func localPath(of target: BackupClaim) throws -> String {
-        let known: [String] = try LocalVolumeDirectories(dataDirectory: configuration.dataDirectory)
-            .read()
-        guard let volume = target.volume, let path = volume.localPath,
-            LocalProvisioner.isOwn(volume.json, in: known)
-        else { throw StorageError("its volume is not in this node's storage.localDirectory") }
-        return path
+    func remote(_ target: BackupClaim) -> WorkerVolume? {
+        target.worker.map { WorkerVolume(target, on: $0, configuration, supervisor: supervisor) }
     }
 
     /// restic encrypts it, so that its password alone opens it. Until then it stays off the disk.
@@ -126,29 +102,17 @@ struct BackupRunner: Sendable {
         }
     }
 
-    /// A volume that cannot be stamped, as on a read-only disk, needs its backup all the more.
     private func save(_ target: BackupClaim, _ label: BackupLabel, _ options: SaveOptions)
         async throws -> SavedBackup
     {
         if let volume = replicated(target) { return try await save(volume, label, options) }
-        let path: String = try localPath(of: target)
         return try await withRestic { restic in
-            let identity: LocalVolumeIdentity = LocalVolumeIdentity(path: path)
-            do {
-                try identity.verify()
-            } catch let error as Kubelet.RuntimeError {
-                throw StorageError(error.message)
+            if let volume = remote(target) { return try volume.save(label, options, with: restic) }
+            return try OwnVolume(target.volume, configuration).save(
+                options, run: label.run, host, supervisor
+            ) {
+                try restic.save(volumeIn: $0, label, options)
             }
-            var saved: SavedBackup = try VolumeInstant(
-                path: path, options: options, gate: host.runtime.probeGate,
-                reserveBytes: BackupWorkspace.reserveBytes(in: identity.parent, configuration),
-                restic: restic
-            ).save(label)
-            if saved.flaw == nil, !options.isOlderCopy(identity.stamp) {
-                try? identity.setStamp(label.run)
-            }
-            saved.stamp = identity.stamp
-            return saved
         }
     }
 

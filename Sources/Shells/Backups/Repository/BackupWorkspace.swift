@@ -26,6 +26,26 @@ package enum BackupWorkspace {
         "\(volumeDirectory)/\(LocalProvisioner.volumePrefix)restoring"
     }
 
+    /// Returns how many bytes are then free there.
+    @discardableResult
+    static func clearStaging(in volumeDirectory: String) throws -> Int {
+        try SystemCommand.run("mkdir", ["--parents", volumeDirectory])
+        try FileTree.remove(staging(in: volumeDirectory))
+        return FileSystemHealth.freeBytes(at: volumeDirectory) ?? .max / 2
+    }
+
+    /// A supervisor that also stops the work before it fills that disk.
+    static func watchingSpace(
+        in path: String, reserve: Int = BackupDirectory.reserveBytes,
+        _ other: @escaping ResticProcess.Supervisor = { _, _ in }
+    ) -> ResticProcess.Supervisor {
+        { read, written in
+            try other(read, written)
+            guard FileSystemHealth.freeBytes(at: path) ?? .max < reserve else { return }
+            throw StorageError("the disk of \(path) is nearly full; free space on it")
+        }
+    }
+
     /// What optional copies leave free in a directory. The kubelet evicts Pods when less than 15%
     /// of its disk is free.
     static func reserveBytes(in path: String, _ configuration: MachineConfiguration) -> Int {

@@ -37,22 +37,33 @@ extension ResticProcess {
         try restic.dump("", of: id, to: "/dev/null")
     }
 
-    /// Writes the directory ``volumeName`` in `parent`, and makes it durable.
-    func restore(_ options: RestoreOptions, in parent: String) throws {
-        let makesHoles: Bool = try isAtLeast([0, 15])
-        let path: String = "\(parent)/\(Self.volumeName)"
+    /// Returns restic's errors if a partial restore has met damage.
+    func restoreFiles(_ options: RestoreOptions, in parent: String, _ words: [String]) throws
+        -> String?
+    {
         let outcome: Outcome = try run(
-            ["restore", "--quiet", "--no-lock", options.id, "--target", parent]
-                + (makesHoles ? ["--sparse"] : []))
+            ["restore", "--quiet", "--no-lock", options.id, "--target", parent] + words)
         do {
             try requireSuccess(of: "restore", outcome)
-            try verifyModes(of: options.id, in: path)
+            return nil
         } catch is DamageError
             where options.isPartial && outcome.errors.containsBytes("Fatal: There were")
         {
             // restic has gone through all files, and named those that it could not write.
+            return outcome.errors
         }
-        if options.isPartial { try removeDamagedFiles(outcome.errors, in: path) }
+    }
+
+    /// Writes the directory ``volumeName`` in `parent`, and makes it durable.
+    func restore(_ options: RestoreOptions, in parent: String, scratch: String) throws {
+        let path: String = "\(parent)/\(Self.volumeName)"
+        if try isArchive(options.id) {
+            return try restoreArchive(options, to: path, scratch: scratch)
+        }
+        let makesHoles: Bool = try isAtLeast([0, 15])
+        let errors: String? = try restoreFiles(options, in: parent, makesHoles ? ["--sparse"] : [])
+        if errors == nil { try verifyModes(of: options.id, in: path) }
+        if options.isPartial { try removeDamagedFiles(errors ?? "", in: path) }
         if !makesHoles { try SparseFiles.digHoles(below: path) }
         try Folder.syncFileSystem(of: path)
     }
@@ -84,9 +95,13 @@ extension ResticProcess {
             reports.map { "\($0.joined(separator: ": ").prefix(beforeByte: "\n"))\n" }
                 .filter { !$0.contains(/: (UtimesNano|[lL]chown).*no such file/) }
                 .map(credentials.redacting))
+        try Self.writeDamageList(lines.sorted().flatMap(\.utf8), in: path)
+    }
+
+    static func writeDamageList(_ bytes: [UInt8], in path: String) throws {
         let list: String = "\(path)/\(RestoreRequest.damageListName)"
         unlink(list)
-        try File(opening: list, O_WRONLY | O_CREAT | O_EXCL).write(lines.sorted().flatMap(\.utf8))
+        try File(opening: list, O_WRONLY | O_CREAT | O_EXCL).write(bytes)
         chmod(list, 0o644)
     }
 

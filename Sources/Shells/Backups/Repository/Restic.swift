@@ -78,7 +78,7 @@ extension ResticProcess {
     func list() throws -> RepositoryListing {
         let outcome: Outcome = try run([
             "snapshots", "--json", "--no-lock", "--tag", BackupLabel.marker, "--tag",
-            BackupReceipt.marker,
+            BackupLabel.archiveMarker, "--tag", BackupReceipt.marker,
         ])
         guard outcome.exitCode == 0, !outcome.errors.containsBytes("could not load snapshots"),
             let json = try? JSON(parsing: outcome.output)

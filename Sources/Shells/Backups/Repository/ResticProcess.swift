@@ -104,7 +104,10 @@ package struct ResticProcess: Sendable {
                 "restic was killed by signal \(status & 0x7F); if it lacks memory, raise "
                     + "restic.memoryMegabytes")
         }
-        if output ?? "/dev/null" != "/dev/null" { try standard[1].sync() }
+        // A pipe has no position, and nothing to sync.
+        if output ?? "/dev/null" != "/dev/null", lseek(standard[1].descriptor, 0, SEEK_CUR) >= 0 {
+            try standard[1].sync()
+        }
         let texts: [[UInt8]] = try [kept, sshLog, errors].map {
             try File(opening: $0.path, O_RDONLY).read(countMax: Self.outputBytesMax)
         }

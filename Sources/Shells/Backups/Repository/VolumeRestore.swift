@@ -11,11 +11,15 @@ import ReplicatedStorage
 
 /// Writes a backup to a volume by a ``RestoreMethod``. It can be repeated after a cut anywhere.
 struct VolumeRestore: Sendable {
+    private enum Place: Sendable {
+        case own(OwnVolume)
+        case worker(WorkerVolume)
+        case replicated(ReplicatedVolume)
+    }
+
     private let runner: BackupRunner
     private let target: BackupClaim
-    private let replicated: ReplicatedVolume?
-    /// Of a local volume; empty for a replicated one.
-    private let path: String
+    private let place: Place
     /// Holds the staging directory, where no Pod can reach it.
     private let parent: String
 
@@ -23,43 +27,40 @@ struct VolumeRestore: Sendable {
     private var staged: String { "\(staging)/\(ResticProcess.volumeName)" }
 
     init(_ runner: BackupRunner, _ target: BackupClaim) throws {
-        (self.runner, self.target, replicated) = (runner, target, runner.replicated(target))
-        path = replicated == nil ? try runner.localPath(of: target) : ""
-        parent =
-            replicated == nil
-            ? LocalVolumeIdentity(path: path).parent : runner.configuration.storage.localDirectory
+        (self.runner, self.target) = (runner, target)
+        if let other = runner.replicated(target).map(Place.replicated)
+            ?? runner.remote(target).map(Place.worker)
+        {
+            (place, parent) = (other, runner.configuration.storage.localDirectory)
+        } else {
+            let own: OwnVolume = try OwnVolume(target.volume, runner.configuration)
+            (place, parent) = (.own(own), own.identity.parent)
+        }
     }
 
     func inspect() async throws -> VolumeState {
-        let free: Int = try await onThreadOfItsOwn {
-            try SystemCommand.run("mkdir", ["--parents", parent])
-            try FileTree.remove(staging)
-            return FileSystemHealth.freeBytes(at: parent) ?? .max / 2
-        }
-        if let replicated {
-            let hasData: Bool = try await replicated.hasData()
+        switch place {
+        case .own(let volume): return try await onThreadOfItsOwn { try volume.inspect() }
+        case .worker(let volume): return try await onThreadOfItsOwn { try volume.inspect() }
+        case .replicated(let volume):
+            let free: Int = try await onThreadOfItsOwn {
+                try BackupWorkspace.clearStaging(in: parent)
+            }
+            let hasData: Bool = try await volume.hasData()
             let reserve: Int = BackupWorkspace.reserveBytes(in: parent, runner.configuration)
             // Files take more than their sizes.
             return VolumeState(
-                hasData: hasData, stamp: hasData ? try await replicated.stamp() : nil,
+                hasData: hasData, stamp: hasData ? try await volume.stamp() : nil,
                 spareBytes: Int64(free - reserve) / 2)
-        }
-        return try await onThreadOfItsOwn {
-            let identity: LocalVolumeIdentity = LocalVolumeIdentity(path: path)
-            var state: VolumeState = VolumeState(
-                hasData: try identity.hasData, stamp: identity.stamp,
-                spareBytes: Int64(free - BackupDirectory.reserveBytes))
-            state.usedBytes = DiskUsage(below: path).bytes
-            return state
         }
     }
 
     func run(_ options: RestoreOptions) async throws {
         do {
-            if let replicated {
-                try await fill(replicated, options)
-            } else {
-                try await swap(options)
+            switch place {
+            case .own(let volume): try await swap(volume, options)
+            case .worker(let volume): try await send(to: volume, options)
+            case .replicated(let volume): try await fill(volume, options)
             }
         } catch {
             try? await clear()
@@ -81,58 +82,62 @@ struct VolumeRestore: Sendable {
         else { throw StorageError("the restore was cancelled") }
     }
 
+    private func guarded(_ unguarded: ResticProcess) throws -> ResticProcess {
+        try Folder.make(staging)
+        var (restic, reserve): (ResticProcess, Int) = (unguarded, BackupDirectory.reserveBytes)
+        // A worker's data must not get this server's Pods evicted.
+        if case .worker = place {
+            reserve = BackupWorkspace.reserveBytes(in: parent, runner.configuration)
+        }
+        restic.supervisor = BackupWorkspace.watchingSpace(
+            in: parent, reserve: reserve, unguarded.supervisor)
+        return restic
+    }
+
     private func stage(_ options: RestoreOptions) async throws {
         try await runner.withRestic { unguarded in
-            try Folder.make(staging)
-            var restic: ResticProcess = unguarded
-            restic.supervisor = { read, written in
-                try unguarded.supervisor(read, written)
-                guard FileSystemHealth.freeBytes(at: parent) ?? .max < BackupDirectory.reserveBytes
-                else { return }
-                throw StorageError("the disk of \(parent) is nearly full; free space on it")
+            let restic: ResticProcess = try guarded(unguarded)
+            guard target.claim.isBlock else {
+                return try restic.restore(options, in: staging, scratch: staging)
             }
-            guard target.claim.isBlock else { return try restic.restore(options, in: staging) }
             _ = try File(opening: staged, O_WRONLY | O_CREAT)
             try restic.dump(ResticProcess.volumeName, of: options.id, to: staged)
         }
     }
 
-    private func swap(_ options: RestoreOptions) async throws {
-        @Sendable func move(_ source: String, to name: String) throws {
-            guard rename(source, name) == 0 || errno == ENOENT else {
-                throw ShellError.system("move \(source) aside")
-            }
-            try Folder.sync(parent, calls: DiskCalls())
-        }
-        guard access(path, F_OK) != 0 || BackupWorkspace.isOnOneDisk(path, parent) else {
-            throw StorageError(
-                "\(path) is a mount point; unmount it, or restore with --as and copy the files")
-        }
-        if options.method == .inPlace {
-            try await confirm(options)
-            try await onThreadOfItsOwn { try move(path, to: staging) }
-            try await clear()
-        }
+    private func swap(_ volume: OwnVolume, _ options: RestoreOptions) async throws {
+        if options.method == .inPlace { try await confirm(options) }
+        try await onThreadOfItsOwn { try volume.prepare(for: options) }
         try await stage(options)
         try await confirm(options)
-        try await onThreadOfItsOwn {
-            // The next daemon removes the staging directory, so the old data goes there last.
-            let aside: String = "\(path).before-\(options.stamp)"
-            if options.method == .keepingOld || (try? Folder.exchange(staged, path)) == nil {
-                try move(path, to: aside)
-                try Folder.rename(staged, to: path, calls: DiskCalls())
-            }
-            let identity: LocalVolumeIdentity = LocalVolumeIdentity(path: path)
-            try identity.verify(isNew: true)
-            try identity.setStamp(options.stamp)
-            if options.method != .keepingOld { try move(aside, to: staged) }
+        try await onThreadOfItsOwn { try volume.commit(options) }
+    }
+
+    /// Any backup but a whole archive passes through this server's disk: the archive that restic
+    /// would make of it lacks hard links and special files.
+    private func send(to volume: WorkerVolume, _ options: RestoreOptions) async throws {
+        let isDirect: Bool = try await runner.withRestic {
+            try !options.isPartial && $0.isArchive(options.id)
         }
+        if !isDirect {
+            _ = try await onThreadOfItsOwn { try BackupWorkspace.clearStaging(in: parent) }
+            try await stage(options)
+        }
+        try await confirm(options)
+        let commit: @Sendable () throws -> Void = try await runner.withRestic { restic in
+            try volume.stage(.restore(options)) { sink in
+                if isDirect { return try restic.dumpArchive(of: options.id, into: sink) }
+                try restic.tar.pack(staged, BackupArchive.options, into: sink)
+            }
+        }
+        try await confirm(options)
+        try await onThreadOfItsOwn(commit)
     }
 
     private func fill(_ volume: ReplicatedVolume, _ options: RestoreOptions) async throws {
         let isBlock: Bool = target.claim.isBlock
         if options.method == .staged { try await stage(options) }
-        try await volume.fill { _ in
+        try await volume.fill(isRestore: true) { _ in
             try await confirm(options)
         } _: { path in
             try await runner.withRestic { restic in
@@ -148,7 +153,8 @@ struct VolumeRestore: Sendable {
                 case (_, true): try restic.dump(ResticProcess.volumeName, of: options.id, to: path)
                 case (_, false):
                     try BackupWorkspace.withVolume(path, isReadOnly: false) {
-                        try restic.restore(options, in: $0)
+                        try (options.isPartial ? guarded(restic) : restic).restore(
+                            options, in: $0, scratch: staging)
                     }
                 }
             }

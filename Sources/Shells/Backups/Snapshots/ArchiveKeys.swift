@@ -14,7 +14,7 @@ extension KeyEnvelope.Opener {
         else {
             throw ShellError(
                 .corrupt, "read the identity in \(dataDirectory)",
-                underlying: "it contains no key; use another node's data directory")
+                underlying: "it contains no key; use another server's data directory")
         }
         self.init(
             storage: contents.storageKeys ?? .none, vaultKeys: [name: key], passphrase: passphrase)

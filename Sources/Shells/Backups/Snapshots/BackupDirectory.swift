@@ -56,7 +56,7 @@ package struct BackupDirectory: Sendable {
         }.sorted { ($0.series, $0.number) < ($1.series, $1.number) }
     }
 
-    private func ownEntries() throws -> [Entry] {
+    package func ownEntries() throws -> [Entry] {
         try Self.entries(in: path).filter { $0.series == series }
     }
 

@@ -8,7 +8,7 @@ import PKI
 import Raft
 import Store
 
-/// Turns a survivor's data directory into that of the cluster's only member.
+/// Turns a survivor's data directory into that of the cluster's only server.
 ///
 ///     new state staged ──► old identity moved aside ──► files exchanged ──► new identity moved in
 ///
@@ -20,7 +20,8 @@ package struct DiskRecovery {
         package let revision: UInt64
         /// Numbers of objects by resource.
         package let counts: [String: Int]
-        package let otherNodes: [MachineName]
+        package let removedNodes: [MachineName]
+        package let keptWorkers: [MachineName]
         /// Of servers only.
         package let otherAddresses: [String]
         /// Such a node is its own quorum.
@@ -30,12 +31,17 @@ package struct DiskRecovery {
     }
 
     private let configuration: MachineConfiguration
+    private let keepsWorkers: Bool
     private let calls: DiskCalls
     private var path: String { configuration.dataDirectory }
     private var stage: String { "\(path)/\(DataDirectory.recoveryName)" }
     private var old: String { "\(stage)/old" }
 
-    package init(_ configuration: MachineConfiguration, calls: DiskCalls = DiskCalls()) {
+    package init(
+        _ configuration: MachineConfiguration, keepsWorkers: Bool = true,
+        calls: DiskCalls = DiskCalls()
+    ) {
+        self.keepsWorkers = keepsWorkers
         self.configuration = configuration
         self.calls = calls
     }
@@ -46,16 +52,22 @@ package struct DiskRecovery {
     package func preview() throws(ShellError) -> Preview {
         let state: StoredState = try StoredState.read(path)
         let others: [MachineName] = state.members.map(\.name).filter { $0 != configuration.name }
-        let identities: IdentityBook = IdentityBook(state.store.snapshot)
+        let succession: Succession = succession(of: state)
         return Preview(
             revision: state.store.revision.number,
             counts: state.store.snapshot.keys.reduce(into: [:]) {
                 $0[$1.resource, default: 0] += 1
             },
-            otherNodes: others + identities.workers,
+            removedNodes: others + succession.removedWorkers, keptWorkers: succession.workers,
             otherAddresses: others.compactMap(state.address),
             isOnlyVoter: state.metadata.membership.allVoters == [configuration.name],
-            trust: TrustUpdate(identities, savedGeneration: 0))
+            trust: succession.trust)
+    }
+
+    private func succession(of state: StoredState) -> Succession {
+        var succession: Succession = Succession(state.store, oldFolder: path)
+        if !keepsWorkers { succession.workers = [] }
+        return succession
     }
 
     /// Waits for a daemon that is stopping.
@@ -89,7 +101,8 @@ package struct DiskRecovery {
         try FileTree.remove(stage)
         do {
             try SnapshotArchive.restore(
-                state.store, state.metadata, as: staged, oldFolder: path, at: now)
+                state.store, state.metadata, as: staged, oldFolder: path, succession(of: state),
+                at: now)
             try Folder.make(old)
         } catch {
             // On a full disk, the WAL needs the space.

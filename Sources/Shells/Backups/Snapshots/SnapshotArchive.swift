@@ -81,14 +81,22 @@ package struct SnapshotArchive: Sendable {
         try configuration.checkMayVote(to: "restore a snapshot")
     }
 
+    /// With all workers that could stay.
+    package func succession(oldFolder: String?, at now: WallTime) -> Succession {
+        Succession(
+            store, oldFolder: oldFolder,
+            ageSeconds: UInt64(clamping: now.seconds &- reader.savedAt))
+    }
+
     /// Makes the data folder of a machine that is the only one of its cluster and holds what the
-    /// snapshot does. Every other machine of the old cluster is barred and must join anew.
+    /// snapshot does. All other nodes but the succession's workers are barred and must join anew.
     ///
     /// `oldFolder` is the data folder of any machine of the old cluster: its key opens the
     /// authority's, so that certificates and kubeconfigs stay good. Without it the cluster gets a
     /// new authority.
     package func restore(
-        _ configuration: MachineConfiguration, oldFolder: String?, at now: WallTime
+        _ configuration: MachineConfiguration, oldFolder: String?, _ succession: Succession,
+        at now: WallTime
     ) throws(ShellError) {
         // The original may still run, so this cluster gets a series of backups of its own.
         var changed: StoreCore = store
@@ -99,7 +107,8 @@ package struct SnapshotArchive: Sendable {
             ledger["metadata"]?["resourceVersion"] = .none
             try changed.commit([.put(Key(BackupLedger.key), ledger.bytes)], by: configuration.name)
         }
-        try Self.restore(changed, metadata, as: configuration, oldFolder: oldFolder, at: now)
+        try Self.restore(
+            changed, metadata, as: configuration, oldFolder: oldFolder, succession, at: now)
     }
 
     /// With a new CA, and with changes to the snapshot's objects.
@@ -109,12 +118,15 @@ package struct SnapshotArchive: Sendable {
     ) throws(ShellError) {
         var changed: StoreCore = store
         for operation in operations { try changed.commit([operation], by: configuration.name) }
-        try Self.restore(changed, metadata, as: configuration, oldFolder: nil, at: now)
+        try Self.restore(
+            changed, metadata, as: configuration, oldFolder: nil,
+            Succession(changed, oldFolder: nil), at: now)
     }
 
     static func restore(
         _ store: StoreCore, _ metadata: RaftSnapshotMetadata,
-        as configuration: MachineConfiguration, oldFolder: String?, at now: WallTime
+        as configuration: MachineConfiguration, oldFolder: String?, _ succession: Succession,
+        at now: WallTime
     ) throws(ShellError) {
         let path = configuration.dataDirectory
         let identity = IdentityDirectory(dataDirectory: path)
@@ -125,16 +137,23 @@ package struct SnapshotArchive: Sendable {
                 underlying: "the snapshot contains no keyring because it was saved before the"
                     + " cluster was ready; use another backup")
         }
+        let extra: (revisions: UInt64, indexes: UInt64) =
+            succession.workers.isEmpty ? (0, 0) : succession.extraSkip
         let restored = RaftSnapshotMetadata(
-            index: metadata.index + Self.indexesSkipped, term: metadata.term + Self.termsSkipped,
+            index: metadata.index + Self.indexesSkipped + extra.indexes,
+            term: metadata.term + Self.termsSkipped,
             membership: RaftMembership(voters: [configuration.name]))
         let cluster = try RestoredCluster(
-            of: IdentityBook(store.snapshot), keyring, oldFolder: oldFolder, configuration, at: now)
+            of: succession, keyring, oldFolder: oldFolder, configuration, at: now)
         var store = store
+        for operation in succession.operations(on: store.snapshot, at: now) {
+            try store.commit([operation], by: configuration.name)
+        }
         try store.commit(cluster.operations, by: configuration.name)
         try LogDirectory.create(
             path, clusterID: keyring.clusterID, keys: cluster.founder.storageKeys,
-            restoring: store.restored(at: restored.index), restored, at: now)
+            restoring: store.restored(at: restored.index, skipping: extra.revisions), restored,
+            at: now)
         // Written last: no daemon starts without it on what an interruption left.
         try identity.write(cluster.founder.contents)
     }
@@ -153,7 +172,7 @@ extension StoreCore {
     }
 }
 
-/// The identities of a restored cluster: one machine, and everybody else barred.
+/// The identities of a restored cluster: one server, and all but the workers that stay barred.
 private struct RestoredCluster {
     let founder: FoundingMachine
     /// The keyring with one authority, and every name's record.
@@ -163,29 +182,36 @@ private struct RestoredCluster {
     private static let serialsSkipped: UInt64 = 1 << 32
 
     init(
-        of book: IdentityBook, _ old: Keyring, oldFolder: String?,
+        of succession: Succession, _ old: Keyring, oldFolder: String?,
         _ configuration: MachineConfiguration, at now: WallTime
     ) throws(ShellError) {
         let name = configuration.name
-        // A node that goes on keeps its key, and so can open its earlier snapshots.
+        let book: IdentityBook = succession.identities
+        // A node that goes on keeps its key, and so can open its earlier snapshots. A copy must
+        // not: with the same WireGuard key, it would draw its original's traffic.
         let former: IdentityDirectory.Contents? = oldFolder.flatMap {
             try? IdentityDirectory(dataDirectory: $0).read()
         }
         let vaultKey: GossipIdentity =
             former.flatMap {
-                $0.machine == name.text ? GossipIdentity(secretKey: $0.vaultKey) : nil
+                $0.machine == name.text && !succession.isCopy
+                    ? GossipIdentity(secretKey: $0.vaultKey) : nil
             }
             ?? GossipIdentity.generate()
         let (secrets, entry) = try Self.authority(
             old, oldFolder: oldFolder, for: name, vaultKey.publicKey, at: now)
+        // Workers accept nothing older than what they know, which may be newer than the snapshot.
+        let known: UInt64 = former?.sealer?.certificate.serial ?? 0
         var founder = try FoundingMachine(
             configuration, vaultKey: vaultKey, by: secrets, entry, clusterID: old.clusterID,
-            generation: old.generation + 1, serial: book.nextSerial(of: name, at: now), at: now)
+            generation: max(old.generation, former?.generation ?? 0) + 1,
+            serial: max(book.nextSerial(of: name, at: now), known &+ 1), at: now)
         founder.record.barredUpTo = founder.record.certified.serial - 1
         self.founder = founder
         operations =
             [.put(Keyring.key, founder.keyring.document.bytes)]
-            + book.names.filter { $0 != name }.compactMap { book.records[$0] }.map { record in
+            + book.names.filter { $0 != name && !succession.workers.contains($0) }
+            .compactMap { book.records[$0] }.map { record in
                 var barred = record
                 barred.barredUpTo =
                     max(record.barredUpTo, record.certified.serial) &+ Self.serialsSkipped
@@ -210,7 +236,7 @@ private struct RestoredCluster {
             throw ShellError(
                 .identity, "decrypt the CA keys with the identity in \(oldFolder)",
                 underlying: "the directory belongs to another cluster or to a removed node; use"
-                    + " another node's data directory, or omit --identity to create a new CA")
+                    + " another server's data directory, or omit --identity to create a new CA")
         }
         entry.vault.keys = [name: box]
         entry.crossCertificatePEM = nil
