@@ -51,15 +51,15 @@ extension ControlCore {
         let draft: EventDraft = EventDraft(
             about: key, uid: object.uid, isWarning: true, reason: reason,
             message: EventDraft.brief(message), component: "podmesh")
-        record(draft, now, &out)
+        record(draft, by: .account(.node), now, &out)
     }
 
     /// Writes an Event, or raises the count of an earlier one. Its answer is not waited for.
     ///
     /// - Parameter isDone: whether it tells of a write that was done, which is always news.
     mutating func record(
-        _ draft: EventDraft, _ now: Instant, _ out: inout Outbox<ControlEffect>,
-        isDone: Bool = false
+        _ draft: EventDraft, by user: ControlUser, _ now: Instant,
+        _ out: inout Outbox<ControlEffect>, isDone: Bool = false
     ) {
         let identity = EventMemory.Identity(draft)
         guard isDone || isNews(draft, now) else { return }
@@ -75,13 +75,14 @@ extension ControlCore {
             let patch: JSON = [
                 "count": .integer(entry.count), "lastTimestamp": .string(wall.rfc3339),
             ]
-            out.append(.write(tickets.next(), .patch(key, patch)))
+            out.append(.write(tickets.next(), .patch(key, patch), by: user))
             return
         }
         let name = "\(draft.key.name.prefix(230)).\(eventNames.next(wall, &random))"
         events.store(
             identity, EventMemory.Entry(name: name, count: 1, lastWritten: now),
             countMax: configuration.rememberedEventsMax)
-        out.append(.write(tickets.next(), .create(.events, draft.json(name: name, wall: wall))))
+        let event: JSON = draft.json(name: name, wall: wall)
+        out.append(.write(tickets.next(), .create(.events, event), by: user))
     }
 }

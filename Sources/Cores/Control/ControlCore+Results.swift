@@ -26,7 +26,7 @@ extension ControlCore {
         let metadata = ObjectMeta(document["metadata"] ?? [:])
         if var draft = flight.event {
             if draft.ending == .name { draft.message += metadata.name }
-            record(draft, now, &out, isDone: true)
+            record(draft, by: flight.item.user, now, &out, isDone: true)
         }
         switch flight.write {
         case .create(let resource, _):
@@ -78,7 +78,7 @@ extension ControlCore {
         if let change { markDirty(change) }
         if var draft = flight.failureEvent, !Self.isDone(flight.write, error) {
             if draft.ending == .refusal { draft.message += error.message }
-            record(draft, now, &out)
+            record(draft, by: flight.item.user, now, &out)
         }
         let count = (refusals[flight.item]?.count ?? 0) + 1
         refusals[flight.item] = Refusals(count: count, message: error.message)

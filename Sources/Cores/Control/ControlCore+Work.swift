@@ -79,7 +79,9 @@ extension ControlCore {
             return
         }
         // A user's list may give rise to thousands, of which so many would not be remembered.
-        for draft in result.events.prefix(configuration.burstMax) { record(draft, now, &out) }
+        for draft in result.events.prefix(configuration.burstMax) {
+            record(draft, by: item.user, now, &out)
+        }
         for proposal in result.proposals { issue(proposal, of: item, now, &out) }
         // Nothing is left to retry. The object may be gone, so no later write would clear this.
         if flightCounts[item] == nil, result.requeueAfter == nil { self.refusals[item] = nil }
@@ -128,7 +130,7 @@ extension ControlCore {
         flights[ticket] = flight
         flightOrder.append(ticket)
         flightCounts[item, default: 0] += 1
-        out.append(.write(ticket, proposal.write))
+        out.append(.write(ticket, proposal.write, by: item.user(of: proposal.write)))
         if let change { markDirty(change) }
     }
 

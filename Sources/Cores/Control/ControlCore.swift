@@ -106,6 +106,7 @@ package struct ControlCore: Sendable {
         case .changed(let changes): onChanged(changes)
         case .peerStatus(let name, let status, let since): onPeerStatus(name.text, status, since)
         case .contact(let name, let instant): onContact(name.text, instant)
+        case .soleVoter(let voter): onSoleVoter(voter)
         case .authorities(let certificates): onAuthorities(certificates)
         case .finished(let ticket, let result): onFinished(ticket, result, now, &out)
         case .measured(let usage): onMeasured(usage)
@@ -184,6 +185,7 @@ package struct ControlCore: Sendable {
     private mutating func onSynced() {
         guard isLeading else { return }
         isSynced = true
+        _ = state.reviewMassFailure()
         reviewLoaded()
         // The scheduler would name every pending Pod again for each running one, in one step that
         // is long enough for the new leader to miss probes.
@@ -263,11 +265,22 @@ package struct ControlCore: Sendable {
         _ name: String, _ status: ControlInput.PeerStatus, _ since: Instant
     ) {
         guard state.setMachine(name, status, since: since), isSynced else { return }
+        for node in [name] + state.reviewMassFailure() { review(node: node) }
+    }
+
+    private mutating func onSoleVoter(_ voter: SoleVoter?) {
+        guard exchange(&state.failover.soleVoter, with: voter) != voter, isSynced else { return }
+        for key in state.failover.classified.sorted() { enqueue(WorkItem(.mobility, key)) }
+    }
+
+    private mutating func review(node name: String) {
         enqueue(WorkItem(.nodeLifecycle, .node(name)))
         enqueue(WorkItem(.detach, .node(name)))
         enqueue(WorkItem(.connectionResets, .node(name)))
         enqueue(WorkItem(.bootstrap, ClusterState.wholeCluster))
-        if status == .alive { enqueue(WorkItem(.nodeLeases, NodeLeaseController.lease(name))) }
+        if state.isMachineAlive(name) {
+            enqueue(WorkItem(.nodeLeases, NodeLeaseController.lease(name)))
+        }
         // What runs there counts differently now, for its Services above all.
         for pod in state.pods(onNode: name) {
             if let record = state.record(pod.key) {

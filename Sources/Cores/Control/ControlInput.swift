@@ -24,6 +24,8 @@ package enum ControlInput: Sendable {
     /// A machine that is lost was in contact with the cluster until then at most, by this machine's
     /// clock (``Fencing``). Told again by each leader; until then its fenced Pods stand.
     case contact(MachineName, Instant)
+    /// Whether this leader is the only voter. Each leader is told after `started`.
+    case soleVoter(SoleVoter?)
     /// The certificates of the authorities that Pods must trust, as PEM. Told whether leading
     /// or not.
     case authorities(String)

@@ -38,6 +38,9 @@ package enum DaemonEffect: Sendable {
     case sendFeed(to: MachineName, address: PeerAddress, PeerFrame)
     /// Answer with `.signedForWorker`.
     indirect case signForWorker(WorkerCall, WorkerSigning)
+    /// Find out whether the worker holds its TLS key at that address, and learn its gossip key.
+    /// Respond with `.workerProbed`.
+    case probeWorker(MachineName, address: String)
     /// The answer to `.certify`.
     indirect case certified(WorkerResult)
     /// Replace the saved view, encrypted and durably, or else remove it; answer `.viewSaved`.
@@ -78,6 +81,8 @@ package enum DaemonEffect: Sendable {
     case serveMetrics(Ticket, MetricsPage)
     /// An authorized client wants a file or a folder of the machine's own logs.
     case serveMachineLogs(Ticket, path: String)
+    /// Admission has annotated a connection, which the next effect for this ticket serves.
+    case annotateAudit(Ticket, [AuditAnnotation])
     /// An authorized client wants to know what these use, by this machine's report and the others'.
     case gatherUsage(Ticket, UsageQuery, [MachineContact])
     /// The autoscalers want to know what all Pods use: answer with `.usage`.
@@ -176,7 +181,14 @@ package enum StreamTarget: Sendable, Equatable {
     /// The container runs here.
     case local(StreamRequest, containerID: String, logPath: String, sandboxID: String)
     /// The container runs on that machine, whose API server takes the request over.
-    case remote(MachineContact)
+    case remote(TunnelTarget)
     /// A server that speaks HTTP.
     case address(ProxyRequest, host: String, port: Int, isTLS: Bool)
+}
+
+/// Where a client's request is passed on to.
+package struct TunnelTarget: Sendable, Equatable {
+    package let node: MachineContact
+    /// Replaces the client's path and query.
+    package let uri: String?
 }

@@ -25,11 +25,15 @@ package enum DaemonInput: Sendable {
     case feed(from: MachineName, isWorker: Bool, frame: [UInt8])
     /// The answer to `.signForWorker`, with what the worker's record is to say of certificates.
     indirect case signedForWorker(WorkerCall, WorkerResult, MachineRecord.Certified?)
+    /// The result of `.probeWorker`.
+    indirect case workerProbed(MachineName, address: String, isThere: Bool)
     /// On a worker: the keys that `.renewCertificates` asked for; answered by `.certified`.
     indirect case certify(WorkerRequest.PublicKeys)
     case viewSaved(ViewSaving)
     /// The daemon begins: join the mesh through these machines and catch up with the log.
     case start(seeds: [GossipSeed])
+    /// Further nodes to join the mesh through.
+    case seeds([GossipSeed])
     /// A message of the log from the machine that its certificate names.
     case raft(from: MachineName, RaftMessage)
     case persisted(RaftPersistence)

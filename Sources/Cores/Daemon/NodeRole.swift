@@ -123,6 +123,7 @@ extension NodeRole {
             node.services.beginWaiting(until: now + node.configuration.limits.servicesSilenceMax)
             // Only then does the kubelet hear of its Pods: the stored state may be long outdated.
             synchronize(at: now)
+        case .seeds(let peers): node.stepGossip(.join(seeds: peers), at: now)
         case .leave:
             guard !exchange(&node.isLeaving, with: true) else { return }
             if node.isRemoved { node.isDeparting = true }

@@ -164,6 +164,8 @@ package struct GossipCore: Sendable {
         case .feed(let workers): fedWorkers = workers
         case .tell(let worker, let rows): tell(worker, rows, into: &out)
         case .join(let seeds): onJoin(seeds, at: now, into: &out)
+        case .greet(let name, let address):
+            send(.join(local), to: name, address: address, into: &out)
         case .publish(let entry): onPublish(entry, into: &out)
         case .updateTags(let tags): onUpdateTags(tags, into: &out)
         case .updateCertificate(let certificate): onUpdateCertificate(certificate, into: &out)

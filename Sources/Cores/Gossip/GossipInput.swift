@@ -29,6 +29,8 @@ package enum GossipInput: Hashable, Sendable {
     /// Ask these peers for membership until one answers. Seeds add up; a seed equal to this
     /// machine is ignored.
     case join(seeds: [GossipSeed])
+    /// Introduce this node once to one that may not know where it is.
+    case greet(MachineName, PeerAddress)
     /// A new row of the assignment table, from the Store.
     indirect case publish(AssignmentEntry)
     /// New tags of this machine.

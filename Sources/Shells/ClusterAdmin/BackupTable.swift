@@ -7,8 +7,9 @@ import JSON
 package enum BackupTable {
     /// - Parameter objects: nil on a machine without a cluster.
     package static func text(
-        _ backups: [StoredBackup], _ objects: BackupObjects?, of title: String?, as form: OutputForm
+        _ all: [StoredBackup], _ objects: BackupObjects?, of title: String?, as form: OutputForm
     ) -> String {
+        let backups: [StoredBackup] = all.without(objects?.ledger?.discarded ?? [])
         // Attempts that were repeated stay in the repository until it is pruned.
         let ended: Set<String> = Set(backups.filter(\.isConfirmed).map(\.label.run))
         let shown: [StoredBackup] = backups.filter { title ?? $0.label.title == $0.label.title }
@@ -24,7 +25,10 @@ package enum BackupTable {
                 $0.size.map { form == .json ? "\($0)" : StoredBackup.text(ofSize: $0) } ?? "-",
             ]
         }
-        let states: [[String]] = rows.map { [$0.title, $0.lastSuccess?.rfc3339 ?? "-", $0.status] }
+        let states: [[String]] =
+            rows.map { [$0.title, $0.lastSuccess?.rfc3339 ?? "-", $0.status] }
+            + deletions(
+                among: all.filter { title ?? $0.label.title == $0.label.title }, objects?.ledger)
         guard form == .json else {
             return
                 ([table(["NAME", "TIME", "CONSISTENCY", "ID", "SERIES", "SIZE"], stored)]
@@ -35,6 +39,18 @@ package enum BackupTable {
             "backups": list(["name", "time", "consistency", "id", "series", "size"], stored),
             "status": list(["name", "lastSuccess", "status"], states),
         ])
+    }
+
+    /// A row for each name with backups that were given up, but are still in the repository.
+    private static func deletions(among all: [StoredBackup], _ ledger: BackupLedger?) -> [[String]]
+    {
+        let pending: [StoredBackup] = all.filter {
+            $0.isConfirmed && ledger?.discarded.contains($0.shortID) == true
+        }
+        let error: String = ledger?[.prune]?.error ?? ""
+        let cause: String = error.isEmpty ? "" : "; pruning failed: \(error)"
+        return Dictionary(grouping: pending, by: \.label.title).sorted { $0.key < $1.key }
+            .map { [$0, "-", "deletion is pending for \($1.count) of its backups\(cause)"] }
     }
 
     private static func table(_ header: [String], _ rows: [[String]]) -> String {

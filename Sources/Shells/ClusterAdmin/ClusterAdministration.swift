@@ -4,7 +4,7 @@ import Daemon
 import DaemonProcess
 import Foundation
 package import HostSystem
-import JSON
+package import JSON
 package import NodeConfiguration
 package import Objects
 package import PKI
@@ -107,8 +107,8 @@ package struct ClusterAdministration: Sendable {
     }
 
     /// JSON that people can read, too.
-    static func indented(_ json: JSON) -> String {
-        String(decoding: JSON.indented(json.bytes), as: UTF8.self)
+    package static func indented(_ json: JSON) -> String {
+        String(decoding: JSON.indented(json.bytes), as: UTF8.self).linesEscapedForTerminal
     }
 
     private func document(_ path: String) async throws(ShellError) -> JSON {

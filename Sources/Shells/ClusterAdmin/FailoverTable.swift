@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -6,8 +7,14 @@ enum FailoverTable {
     /// - Parameter isWide: names the Pods instead of counting them.
     static func text(_ forecast: JSON, isWide: Bool) -> String {
         (forecast["nodes"]?.array ?? []).map { section($0, isWide: isWide) }
-            .joined(separator: "\n\n")
+            .joined(separator: "\n\n") + (forecast["voters"]?.integer == 1 ? oneVoterNote : "")
     }
+
+    private static let oneVoterNote: String = """
+        \n
+        The cluster has one voter. With three servers, the API and failover would outlive any one
+        node, and StatefulSet and Recreate Pods without local data would move within seconds.
+        """
 
     private static func section(_ node: JSON, isWide: Bool) -> String {
         let quorum: String = node["keepsQuorum"]?.bool == true ? "keeps" : "LOSES"
@@ -22,9 +29,7 @@ enum FailoverTable {
         for row in rows {
             // Paths and image names are their authors' text, and may hold escape sequences.
             func field(_ name: String) -> String {
-                (row[name]?.string ?? "-").filter {
-                    $0.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control }
-                }
+                (row[name]?.string ?? "-").escapedForTerminal
             }
             let pods: [String] = row["pods"].strings
             table.append([

@@ -1,6 +1,6 @@
 import Base
 import Foundation
-import JSON
+package import JSON
 
 /// Rows under a header, in columns as wide as they need.
 struct TextTable {
@@ -8,7 +8,7 @@ struct TextTable {
 
     init(_ header: [String]) { rows = [header] }
 
-    mutating func append(_ row: [String]) { rows.append(row) }
+    mutating func append(_ row: [String]) { rows.append(row.map(\.escapedForTerminal)) }
 
     var text: String {
         let widths = rows[0].indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
@@ -20,10 +20,10 @@ struct TextTable {
 }
 
 /// The members of the mesh for a reader.
-struct MembersTable {
-    let text: String
+package struct MembersTable {
+    package let text: String
 
-    init(_ members: JSON, isWide: Bool) {
+    package init(_ members: JSON, isWide: Bool) {
         let narrow = ["NAME", "ADDRESS", "STATUS", "ROLE", "INCARNATION"]
         let wide = ["HEALTH", "RTT", "HEARD", "IN", "OUT", "BYTES-IN", "BYTES-OUT", "CERTIFICATE"]
         var table = TextTable((isWide ? narrow + wide : narrow) + ["VERSION"])

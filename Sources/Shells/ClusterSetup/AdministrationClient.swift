@@ -4,6 +4,7 @@ import NIOCore
 import NIOHTTP1
 package import NodeConfiguration
 package import OutboundHTTP
+import PKI
 
 /// Talks to the daemon of this machine through its administration socket, which only root can
 /// open. The command line uses it.
@@ -53,8 +54,15 @@ package struct AdministrationClient: Sendable {
     /// Says what to do about a daemon that does not answer.
     package static func unreachable(_ socket: String, _ error: any Error) -> ShellError {
         let isForbidden = (error as? IOError)?.errnoCode == EACCES
-        let hint =
-            isForbidden ? "run this command as root" : "is \"podmesh run\" running on this node?"
+        let directory: String = URL(filePath: socket).deletingLastPathComponent().path
+        let hint: String =
+            if isForbidden {
+                "run this command as root"
+            } else if IdentityDirectory(dataDirectory: directory).exists {
+                "is \"podmesh run\" running on this node?"
+            } else {
+                "this machine is in no cluster; run the command on a node"
+            }
         return ShellError(
             .unreachable, "connect to the daemon at \(socket)",
             underlying: "\(HTTPClient.reason(of: error)); \(hint)")

@@ -67,7 +67,8 @@ package struct ClusterCreation: Sendable {
     private func settings(at now: WallTime) -> IdentityDirectory.BootstrapDocument {
         let key: ObjectKey = ClusterSettings.key
         let enabled: [ClusterSettings.Field] =
-            [.loadBalancer, .allNodeAddresses, .traefikClientIP] + (hasTraefik ? [.traefik] : [])
+            [.loadBalancer, .allNodeAddresses, .traefikClientIP, .traefikCRDs]
+            + (hasTraefik ? [.traefik] : [])
         var document: JSON = [
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": [

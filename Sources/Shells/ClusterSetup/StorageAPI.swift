@@ -36,6 +36,11 @@ package struct StorageAPI: Sendable {
     /// To create what exists, or to delete what does not, is no error.
     package func perform(_ write: ObjectWrite) async throws { try await send(APICall(write)) }
 
+    /// Creates an object of a backup with the values that it had, which a new one may be denied.
+    package func restore(_ write: ObjectWrite) async throws {
+        try await send(APICall(write), query: "?restore=true")
+    }
+
     @discardableResult
     private func send(_ call: APICall, query: String = "") async throws -> JSON? {
         let response: HTTPClient.Response

@@ -144,6 +144,9 @@ final class APIFront: HTTPRequestReceiver {
             credential: credential, impersonation: Self.impersonation(request),
             isUpgrade: request.header("upgrade") != nil)
         apiRequest.repetitions = repetitions
+        if shell.isWorker, credential == .none {
+            apiRequest.unreviewedClient = Self.client(of: request)
+        }
         apiRequest.knownTag = request.header("if-none-match")
         if apiRequest.isReadByPerson { exchange.isReadByPerson = true }
         if apiRequest.prefersProtobuf { exchange.prefersProtobuf = true }
@@ -250,6 +253,13 @@ final class APIFront: HTTPRequestReceiver {
         }
     }
 
+    private static func client(of request: HTTPRequest) -> KubeletAccess.Client? {
+        guard case .certificate(let subject) = request.connection else {
+            return bearerToken(in: request).map(KubeletAccess.Client.token)
+        }
+        return .certificate(user: subject.user.name, groups: subject.user.groups)
+    }
+
     /// Whether a certificate or a signature stands behind it.
     private static func isProven(_ credential: Credential) -> Bool {
         switch credential {
@@ -296,7 +306,7 @@ final class APIFront: HTTPRequestReceiver {
     }
 
     /// What a token claims, when this cluster signed it.
-    private func claims(of token: String) -> TokenClaims? {
+    func claims(of token: String) -> TokenClaims? {
         tokens.withLockedValue { $0 }.claims(of: token)
     }
 

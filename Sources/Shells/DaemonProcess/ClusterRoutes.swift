@@ -1,4 +1,5 @@
 import APIServer
+import Backups
 import Base
 import ClusterSetup
 import Daemon
@@ -15,7 +16,9 @@ import NodeConfiguration
 import Objects
 import PKI
 import Raft
+import ReplicatedStorage
 import Store
+import StoreViews
 
 /// The paths under `/podmesh/v1/`: how newcomers join, and what the command line asks for.
 ///
@@ -27,6 +30,8 @@ import Store
 /// for other machines
 ///
 ///     GET    usage           what this machine and its Pods use
+///     GET    address         where gossip knows the caller to be; see ``CloneCheck``
+///     GET    volume          on a worker, the data of a local volume; see ``VolumeTunnel``
 ///
 /// and for the administration socket alone
 ///
@@ -39,6 +44,7 @@ import Store
 ///     POST   keyring/hurry   end that change at once
 ///     GET    status          this machine's part in the cluster
 ///     GET    problems        what `podmesh doctor` shows of the running daemon
+///     GET    local-paths     the paths of the PVs that this node knows
 ///     GET    snapshot        the Store as a snapshot file
 ///     POST   kubeconfig      a new administrator's kubeconfig
 package struct ClusterRoutes: Sendable {
@@ -53,12 +59,15 @@ package struct ClusterRoutes: Sendable {
     package static let hurryPath = prefix + "keyring/hurry"
     package static let workersPath: String = prefix + "workers"
     static let usagePath = prefix + "usage"
+    static let addressPath: String = prefix + "address"
     static let certificatePath: String = prefix + "certificate"
     package static let problemsPath: String = prefix + "problems"
+    package static let localPathsPath: String = prefix + "local-paths"
     package static let failoverPath: String = prefix + "failover"
 
     private static let workerPaths: Set<String> = [
         certificatePath, usagePath, membersPath, leavePath, statusPath, problemsPath,
+        VolumeLink.path, addressPath, localPathsPath,
     ]
 
     let configuration: MachineConfiguration
@@ -109,6 +118,13 @@ package struct ClusterRoutes: Sendable {
             } catch {
                 exchange.refuse(error)
             }
+        case (.GET, VolumeLink.path) where VolumeTunnel.admits(request, onWorker: shell.isWorker):
+            VolumeTunnel(shell: shell, exchange: exchange).open(to: query)
+        case (.GET, Self.addressPath) where Self.node(sending: request) != nil:
+            let name: MachineName? = Self.node(sending: request)
+            onLoop(exchange) { shell in
+                Array((name.flatMap { shell.core.gossip[$0]?.address.ip } ?? "").utf8)
+            }
         case (.GET, Self.usagePath) where request.isFromMachine:
             onLoop(exchange) { ($0.core.usageReport?.json ?? [:]).bytes }
         default:
@@ -121,6 +137,11 @@ package struct ClusterRoutes: Sendable {
             }
         }
         return nil
+    }
+
+    private static func node(sending request: HTTPRequest) -> MachineName? {
+        guard case .certificate(let subject) = request.connection else { return nil }
+        return subject.node
     }
 
     /// Serves a join request that has its seat, and gives the seat back.
@@ -180,6 +201,14 @@ package struct ClusterRoutes: Sendable {
         case (.GET, Self.statusPath): onLoop(exchange) { status(of: $0).bytes }
         case (.GET, Self.problemsPath):
             onLoop(exchange) { Array(try JSONEncoder().encode($0.problems)) }
+        case (.GET, Self.localPathsPath):
+            onLoop(exchange) { shell in
+                guard shell.core.currentRegistry != nil, shell.core.upstream != nil else {
+                    throw StatusError(.serviceUnavailable, "this node's objects may be outdated")
+                }
+                let volumes: [PersistentVolume] = shell.core.store.snapshot.all()
+                return Array(try JSONEncoder().encode(volumes.compactMap(\.localPath)))
+            }
         case (.GET, Self.snapshotPath): exportSnapshot(to: exchange)
         case (.POST, Self.kubeconfigPath): onLoop(exchange) { try kubeconfig(with: $0) }
         default: return false

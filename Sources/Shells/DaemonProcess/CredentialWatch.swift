@@ -1,6 +1,7 @@
 import Base
 import ClusterSetup
 import Daemon
+import Disk
 import Foundation
 import Gossip
 import HostSystem
@@ -9,9 +10,12 @@ import NIOCore
 import NIOHTTP1
 import NIOSSL
 import NodeConfiguration
+import Objects
 import OutboundHTTP
 import PKI
 import Raft
+import Store
+import StoreViews
 
 /// Keeps what time outdates besides the node's own certificates: the installed kubeconfig, and the
 /// gossip certificates of peers after a long time off.
@@ -32,11 +36,16 @@ struct CredentialWatch: Sendable {
         let log: ProblemLog = ProblemLog(shell.logger)
         // A forced rotation drops the kubeconfig's CA between two looks.
         var authorities: Set<String> = []
+        // After a change of address, the kubeconfig is used as soon as the node is Ready.
+        var earlyLooks: Int = 20
         while true {
             authorities.formUnion(await shell.identity.authorities.map(\.certificatePEM))
-            guard await Tick.wait(every: Self.period) else { return }
-            await fetchGossipCertificates()
+            earlyLooks -= 1
+            let isEarly: Bool = earlyLooks > 0
+            guard await Tick.wait(every: isEarly ? .milliseconds(100) : Self.period) else { return }
+            if !isEarly { await fetchGossipCertificates() }
             guard let issuer = await shell.kubeconfigIssuer else { continue }
+            earlyLooks = 0
             do {
                 try await onThreadOfItsOwn { [authorities] in
                     try renewKubeconfig(issuer, Array(authorities))
@@ -75,8 +84,11 @@ struct CredentialWatch: Sendable {
         guard await shell.isLeaderless,
             let context = try? NIOSSLContext(configuration: .trustingAnybody)
         else { return }
-        let seeds: [GossipSeed] = await shell.identity.gossipSeeds(knowing: shell.peersFile.read())
-        for seed in seeds.filter({ $0.name != shell.configuration.name }).shuffled().prefix(3) {
+        var seeds: [GossipSeed] = await shell.identity.gossipSeeds(knowing: shell.peersFile.read())
+            .filter { $0.name != shell.configuration.name && $0.certificate?.isWorker != true }
+        let hasLostPeers: Bool = seeds.isEmpty
+        if hasLostPeers { seeds = (try? await onThreadOfItsOwn { try storedServers() }) ?? [] }
+        for seed in seeds.shuffled().prefix(3) {
             let client: HTTPClient = HTTPClient(
                 target: .tls(
                     host: seed.address.ip, port: shell.configuration.api.port, context: context),
@@ -84,9 +96,26 @@ struct CredentialWatch: Sendable {
             guard let response = try? await client.request(.GET, ClusterRoutes.certificatePath),
                 let fresh = try? GossipCertificate(decoding: response.body)
             else { continue }
-            await shell.learn([
-                GossipSeed(name: seed.name, address: seed.address, certificate: fresh)
-            ])
+            let found: GossipSeed = .init(
+                name: seed.name, address: seed.address, certificate: fresh)
+            await shell.learn([found])
+            if hasLostPeers { shell.deliver(.seeds([found])) }
+        }
+    }
+
+    /// The first server has joined through nobody, so it has no others if `peers.json` is damaged.
+    private func storedServers() throws -> [GossipSeed] {
+        let own: MachineConfiguration = shell.configuration
+        let keys: StorageKeys? = try IdentityDirectory(dataDirectory: own.dataDirectory).read()
+            .storageKeys
+        let nodes: [Node] = try StoredState.read(own.dataDirectory, keys: keys ?? .none).store
+            .snapshot.all()
+        return nodes.compactMap { node -> GossipSeed? in
+            guard !node.isWorker, let name = MachineName(node.name), name != own.name,
+                let address = node.internalAddress
+            else { return nil }
+            return GossipSeed(
+                name: name, address: PeerAddress(ip: address, port: UInt16(own.mesh.port)))
         }
     }
 }

@@ -17,6 +17,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 package import NodeConfiguration
+import Objects
 import OutboundHTTP
 import PKI
 import PeerTransport
@@ -44,6 +45,25 @@ package struct DaemonRunner: Sendable {
         FileLimit.raise()
         HeapTrimmer.start()
         ProcessPriority.raise(niceness: configuration.niceness, logger)
+        let clones: CloneCheck? = CloneCheck(configuration)
+        if clones == nil, (try? SystemCommand.run("ip", ["-json", "address"])) == nil {
+            logger.warning("cannot check whether this machine is a clone; install iproute2")
+        }
+        try await clones?.admit()
+        do {
+            try await start(clones, logger)
+        } catch let error as ShellError where [.nameTaken, .addressInUse].contains(error.code) {
+            throw error
+        } catch {
+            if let damage = StateCheck(configuration).problem() {
+                throw ShellError(.corrupt, "run the daemon", underlying: damage.description)
+            }
+            throw error as? ShellError
+                ?? ShellError(.other, "run the daemon", underlying: "\(error)")
+        }
+    }
+
+    private func start(_ clones: CloneCheck?, _ logger: Logger) async throws {
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         let identity = try directory.read()
         guard identity.machine == configuration.name.text else {
@@ -52,18 +72,6 @@ package struct DaemonRunner: Sendable {
                 underlying: "\(configuration.dataDirectory) belongs to node \(identity.machine);"
                     + " correct \"name\" or \"dataDirectory\"")
         }
-        do {
-            try await start(identity, in: directory, logger)
-        } catch let error as ShellError {
-            throw error
-        } catch {
-            throw ShellError(.other, "run the daemon", underlying: "\(error)")
-        }
-    }
-
-    private func start(
-        _ identity: IdentityDirectory.Contents, in directory: IdentityDirectory, _ logger: Logger
-    ) async throws {
         let trust = try MachineTrust(identity)
         let apiLoops = MultiThreadedEventLoopGroup(numberOfThreads: Self.apiThreads)
         let health = ProxyHealthServer(group: apiLoops, trust: trust, logger: logger)
@@ -86,7 +94,7 @@ package struct DaemonRunner: Sendable {
             datagrams: datagrams, links: links, front: front, streams: streams,
             auditor: auditor)
         let server = try await listen(front, trust, apiLoops)
-        if !shell.isWorker { await listenAsKubelet(front, trust, apiLoops, logger) }
+        await listenAsKubelet(front, trust, apiLoops, logger)
         try await startDNS(shell, on: apiLoops.next())
         network.prepare(onRulesLost: shell.dns.restoreRules)
         let networkWatch: NetworkWatch = NetworkWatch(configuration, shell)
@@ -96,6 +104,7 @@ package struct DaemonRunner: Sendable {
         Task { await CredentialWatch(shell: shell).run() }
         Task { await PathWatch(shell: shell).run() }
         if !shell.isWorker { startServerParts(shell) }
+        if shell.isWorker { Task { await shell.workerVolumes.cleanUp() } }
         Systemd.notifyReady()
         logger.info(
             """
@@ -115,7 +124,7 @@ package struct DaemonRunner: Sendable {
             runtime.shutDown()
             group.cancelAll()
         }
-        if let reason = await expulsion(of: shell) { throw reason }
+        if let reason = await expulsion(of: shell, clones) { throw reason }
     }
 
     // MARK: Parts
@@ -161,8 +170,11 @@ package struct DaemonRunner: Sendable {
         else {
             throw ShellError(
                 .identity, "read the node's keys",
-                underlying: "the identity file is corrupt; run \"podmesh forget\" and join again")
+                underlying: "the identity file is corrupt")
         }
+        // Earlier versions keep no spare, and let one fall behind.
+        let spare: IdentityDirectory.Contents? = try? directory.spare.read()
+        if spare?.storageKeys != identity.storageKeys { try? directory.write(identity) }
         var settings = DaemonConfiguration(
             configuration, identity: identity, certificate: sealer.certificate)
         settings.neighbours = neighbours
@@ -214,6 +226,9 @@ package struct DaemonRunner: Sendable {
             case .addKey:
                 identity.storageKeys = keys.adding(at: .now)
                 try directory.write(identity)
+            case .reencrypt where identity.isWorker:
+                log = try LogDirectory.openOrReplace(
+                    configuration.dataDirectory, clusterID: identity.clusterID, keys: keys)
             case .reencrypt:
                 log = try LogDirectory.open(
                     configuration.dataDirectory, clusterID: identity.clusterID, keys: keys)
@@ -335,6 +350,7 @@ package struct DaemonRunner: Sendable {
             guard number != 0 else { break }
             shell.logger.info("stopping", metadata: ["signal": "\(number)"])
             if !shell.isWorker { await shell.backups.shutDown() }
+            if shell.isWorker { await shell.workerVolumes.shutDown() }
             guard await MachinePower.isGoingOff(number) else { break }
             shell.logger.info("node is shutting down: terminating its Pods")
             await shell.endPods(
@@ -357,19 +373,17 @@ package struct DaemonRunner: Sendable {
     }
 
     /// Why the machine had to end; nil when somebody told it to.
-    private func expulsion(of shell: DaemonShell) async -> ShellError? {
+    private func expulsion(of shell: DaemonShell, _ clones: CloneCheck?) async -> ShellError? {
         if await shell.isRemoved {
             return ShellError(
                 .identity, "run as \(configuration.name)",
                 underlying: "this node was removed from the cluster; to rejoin, run \"podmesh"
-                    + " forget\" here, \"podmesh token create\" on another node, and then"
-                    + " \"podmesh join\" here")
+                    + " reset\" here, and get a new token: "
+                    + TokenAdvice.text(for: shell.isWorker ? WorkerProfile() : nil))
         }
         guard let record = await shell.nameConflict else { return nil }
-        return ShellError(
-            .nameTaken, "join gossip as \(record.name)",
-            underlying: "a live node at \(record.address) already has this name; if this node is a"
-                + " clone of it, run \"podmesh forget\" and join under another \"name\"")
+        return clones?.yield(to: record.address.ip)
+            ?? ShellError(.nameTaken, "run as \(configuration.name)")
     }
 
     private func reportingPort<Value>(

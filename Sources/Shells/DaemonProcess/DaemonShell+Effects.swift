@@ -43,12 +43,11 @@ extension DaemonShell {
             links?.send(message, compresses: compresses, to: name, at: address)
         case .sendFeed(let name, let address, let frame): links?.send(frame, to: name, at: address)
         case .signForWorker(let call, let signing): sign(signing, for: call)
+        case .probeWorker(let name, let address): probe(worker: name, at: address)
         case .certified(let result): onCertified(result)
         case .saveView(let view): save(view)
         case .recalled: logger.warning("no quorum is reachable; starting this node's last Pods")
-        case .persist(let persist):
-            metrics.willPersist(persist, at: .now)
-            log.persist(persist)
+        case .persist(let persist): onPersist(persist)
         case .saveSnapshot(let metadata, let store): save(store, as: metadata)
         case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
             writeSnapshot(ticket, metadata, bytes, at: offset)
@@ -63,13 +62,13 @@ extension DaemonShell {
         case .watchBytes(let tickets, let bytes):
             watchPieces.add(bytes, for: tickets.compactMap { watches[$0] })
         case .endWatch(let ticket): endWatch(ticket)
+        case .annotateAudit(let ticket, let annotations): annotateAudit(ticket, annotations)
         case .openStream(let ticket, let target): openStream(ticket, target)
         case .issueToken(let ticket, let issue): issueToken(ticket, issue)
         case .answerCall(let ticket, let answer): calls?.end(ticket, answer)
         case .serveMetrics(let ticket, let page): serveMetrics(ticket, page)
         case .serveMachineLogs(let ticket, let path): serveMachineLogs(ticket, path)
-        case .gatherUsage(let ticket, let query, let machines):
-            gatherUsage(ticket, query, from: machines)
+        case .gatherUsage(let ticket, let query, let nodes): gatherUsage(ticket, query, from: nodes)
         case .measureUsage(let machines):
             gatherReports(of: machines).whenSuccess { self.deliver(.usage(Array($0.values))) }
         case .sign(let ticket, let request): sign(ticket, request)
@@ -94,6 +93,11 @@ extension DaemonShell {
         case .zoneChanged: zone.withLockedValue { $0 = core.services.zone }
         case .mark(let text): logger.debug("\(text)")
         }
+    }
+
+    private func onPersist(_ persist: RaftPersist) {
+        metrics.willPersist(persist, at: .now)
+        log.persist(persist)
     }
 
     private func onNameConflict(_ record: GossipMember) {
@@ -216,7 +220,9 @@ extension DaemonShell {
         noteMembers()
     }
 
-    private func noteMembers() { peersFile.note(core.gossip.members.sorted) }
+    private func noteMembers() {
+        peersFile.note(core.gossip.members.sorted, core.identities)
+    }
 
     /// Called on the disk's thread.
     nonisolated func didPersist(
@@ -332,6 +338,10 @@ extension DaemonShell {
         guard let client = exchanges.removeValue(forKey: ticket) else { return }
         follow(client)
         streams?.sendMachineLogs(path, to: client)
+    }
+
+    private func annotateAudit(_ ticket: Ticket, _ annotations: [AuditAnnotation]) {
+        exchanges[ticket]?.audit?.connectionAnnotations = annotations
     }
 
     private func openStream(_ ticket: Ticket, _ target: StreamTarget) {

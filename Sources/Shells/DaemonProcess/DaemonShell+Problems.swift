@@ -26,14 +26,29 @@ extension DaemonShell {
         return [
             "disk": diskProblems + slowDisk, "fencing": fencingProblems,
             "certificates": certificateProblems,
-            "quorum": quorumProblems + voterProblems,
+            "quorum": quorumProblems + voterProblems, "traffic": trafficProblems,
             "backup": snapshots.status.problems, "network": pathProblems,
-            "nftables": network.problems, "storage": StorageAgent.problems(daemonView.report),
+            "nftables": network.problems, "storage": StorageAgent.problems(daemonView),
         ]
     }
 
     /// Those with which the node should get no new Pods.
-    var readinessProblems: [HostProblem] { diskProblems + fencingProblems + network.problems }
+    var readinessProblems: [HostProblem] {
+        diskProblems + fencingProblems + network.problems + addressProblems
+    }
+
+    func noteAddress(isLost: Bool) { hasLostAddress = isLost }
+
+    /// Peers would notice, but the only server has none that can mark it NotReady.
+    private var addressProblems: [HostProblem] {
+        guard hasLostAddress else { return [] }
+        return [
+            HostProblem(
+                "no interface has the address \(configuration.address)",
+                fix: "restore it, or change \"address\" in the configuration and restart the daemon"
+            )
+        ]
+    }
 
     var voterProblems: [HostProblem] {
         (core.server.map(VoterWarning.all) ?? [])
@@ -63,7 +78,7 @@ extension DaemonShell {
             HostProblem(
                 "the disk is slow: a write to the WAL takes \(usual.milliseconds) ms",
                 fix: "move \(configuration.dataDirectory) to an SSD, or set raft.neverVote if "
-                    + "three other nodes have one", isError: false)
+                    + "three other servers have one", isError: false)
         ]
     }
 
@@ -116,7 +131,8 @@ extension DaemonShell {
                 HostProblem(
                     "the cluster CA is valid only from \(authority.notBefore.rfc3339) to "
                         + authority.notAfter.rfc3339,
-                    fix: "if the clock is right, run \"podmesh keyring rotate\"", isError: false))
+                    fix: "if the clock is right, run \"podmesh keyring rotate\" on a server",
+                    isError: false))
         }
         return problems
     }

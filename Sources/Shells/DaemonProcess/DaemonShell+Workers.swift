@@ -1,13 +1,18 @@
+import APIServer
 import Base
 import ClusterSetup
 import Daemon
 import Disk
 import Gossip
+import HTTP
 import HostSystem
 import Kubelet
 import Logging
+import NIOCore
+import NIOHTTP1
 import NodeConfiguration
 import Objects
+import OutboundHTTP
 import PKI
 
 /// What a server signs for workers, and what a worker keeps on its disk.
@@ -16,6 +21,12 @@ extension DaemonShell {
         switch signing {
         case .token(let issue):
             receive(.signedForWorker(call, podToken(issue).map(WorkerResponse.token), nil))
+        case .review(let access):
+            var claims: TokenClaims?
+            if case .token(let token) = access.client { claims = front?.claims(of: token) }
+            let result: WorkerResult = core.view.review(
+                access, claims: claims, for: call.worker, at: .now)
+            receive(.signedForWorker(call, result, nil))
         case .certificates(let keys):
             do throws(StatusError) {
                 let subject: MachineCertificate.Subject = MachineCertificate.Subject(
@@ -29,6 +40,23 @@ extension DaemonShell {
             } catch {
                 receive(.signedForWorker(call, .failure(error), nil))
             }
+        }
+    }
+
+    /// The worker must not choose the port: a NodePort leads to its Pods from any node's address.
+    func probe(worker name: MachineName, at address: String) {
+        var client: HTTPClient = HTTPClient(
+            target: .tls(host: address, port: configuration.api.port, context: trust.peerClient),
+            timeout: .seconds(3), answerBytesMax: 4_096)
+        client.verify = trust.verifier(of: name, admitsWorker: true)
+        Task { [client] in
+            let body: [UInt8]? = try? await client.request(.GET, ClusterRoutes.certificatePath).body
+            if let certificate = try? GossipCertificate(decoding: body ?? []),
+                certificate.name == name
+            {
+                sealer.learn(certificate, at: .now)
+            }
+            deliver(.workerProbed(name, address: address, isThere: body != nil))
         }
     }
 
@@ -53,15 +81,17 @@ extension DaemonShell {
                     "no server with a quorum feeds this worker",
                     fix: "run \"podmesh doctor\" on the servers; check that tcp port "
                         + "\(configuration.raft.port) is open in both directions, and that "
-                        + "\"podmesh members\" there lists this node"))
+                        + "\"podmesh members\" there lists this node; if it does not, run "
+                        + "\"podmesh reset --force\" here, and join again: "
+                        + TokenAdvice.text(for: WorkerProfile())))
         }
         if let address = core.identities.worker(configuration.name)?.address,
             address != configuration.address
         {
             problems.append(
                 HostProblem(
-                    "this worker has joined with the address \(address), and may use no other",
-                    fix: "restore that address, or run \"podmesh reset\" and join again"))
+                    "the cluster still has the address \(address) for this worker",
+                    fix: "on a server, \"kubectl describe node \(configuration.name)\" says why"))
         }
         if !configuration.node.labels.isEmpty || !configuration.node.taints.isEmpty {
             problems.append(

@@ -46,6 +46,8 @@ actor DaemonShell {
     nonisolated let viewLog: ProblemLog
     /// On a worker: the keys that it has asked a server to certify.
     var uncertified: NewKeys?
+    /// No interface has the node's address any more, as after a new DHCP lease.
+    var hasLostAddress: Bool = false
     nonisolated let isWorker: Bool
     let network: MachineNetwork
     var pathProblems: [HostProblem] = []
@@ -92,6 +94,7 @@ actor DaemonShell {
     lazy var snapshots: BackupWatch = BackupWatch(
         configuration, backupHost, clusterID: identity.clusterID)
     lazy var backups: BackupAgent = BackupAgent(configuration, backupHost)
+    lazy var workerVolumes: WorkerVolumeService = WorkerVolumeService(configuration, backupHost)
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)

@@ -16,6 +16,7 @@ actor NetworkWatch {
     private var subnets: [IPv4Network] = []
     private var secondaryAddresses: [SecondaryAddress] = []
     private var isKeyReported: Bool = false
+    private var hasHadAddress: Bool = false
 
     private static let period: Duration = .seconds(5)
 
@@ -35,6 +36,7 @@ actor NetworkWatch {
         }) {
             reportPorts(listening)
             reportSecondaryAddresses(addresses, listening)
+            if !addresses.isEmpty { await reportOwnAddress(among: addresses) }
         }
         let interfaces: [HostInterface] = HostInterface.all
         shell.arp.update(interfaces)
@@ -56,6 +58,13 @@ actor NetworkWatch {
         }
         shell.deliver(.kubelet(.nodeAnnotation(Node.wireGuardAnnotation, endpoint?.description)))
         isKeyReported = true
+    }
+
+    /// An address that no interface ever had is not lost: it may work through a local route.
+    private func reportOwnAddress(among addresses: Set<IPv4Address>) async {
+        let isPresent: Bool = IPv4Address(configuration.address).map(addresses.contains) == true
+        if isPresent { hasHadAddress = true }
+        await shell.noteAddress(isLost: hasHadAddress && !isPresent)
     }
 
     private func reportSecondaryAddresses(

@@ -59,7 +59,8 @@ struct PathWatch: Sendable {
 }
 
 extension DaemonShell {
-    fileprivate var podPaths: PathMonitor.View? { core.podPaths }
+    /// Nil without a quorum: a peer that boots then is alive long before it has its routes.
+    fileprivate var podPaths: PathMonitor.View? { core.upstream == nil ? nil : core.podPaths }
 
     fileprivate func setPathProblems(_ problems: [HostProblem]) { pathProblems = problems }
 }

@@ -1,4 +1,5 @@
 import Base
+import Daemon
 import Dispatch
 import Foundation
 package import Gossip
@@ -14,7 +15,7 @@ package final class PeersFile: Sendable {
     private let queue = DispatchQueue(label: "podmesh.peers")
     /// What is to be written; when many change at once, as in a large cluster that starts, only the
     /// last list is.
-    private let waiting = NIOLockedValueBox<[GossipMember]?>(nil)
+    private let waiting = NIOLockedValueBox<([GossipMember], IdentityBook)?>(nil)
 
     package init(dataDirectory: String) { directory = dataDirectory }
 
@@ -30,12 +31,21 @@ package final class PeersFile: Sendable {
         try? JSONDecoder().decode([IdentityDirectory.Seed].self, from: Data(bytes))
     }
 
-    /// Writes the live members in the background. Losing the file costs only time.
-    func note(_ members: [GossipMember]) {
-        waiting.withLockedValue { $0 = members }
-        queue.async { [waiting, directory] in
-            guard let members = waiting.withLockedValue({ $0.take() }) else { return }
-            let seeds = members.filter { $0.status != .left }.map(IdentityDirectory.Seed.init)
+    /// Writes the members in the background. A server stays until it is removed, even if it has
+    /// left or this run has not heard of it, because the address from the join may be outdated.
+    func note(_ members: [GossipMember], _ identities: IdentityBook) {
+        waiting.withLockedValue { $0 = (members, identities) }
+        queue.async { [self] in
+            guard let (members, identities) = waiting.withLockedValue({ $0.take() }) else { return }
+            let known: Set<String> = Set(members.map(\.name.text))
+            let away: [IdentityDirectory.Seed] =
+                members.filter { $0.status == .left }.map(IdentityDirectory.Seed.init)
+                + read().filter { !known.contains($0.name) }
+            let seeds: [IdentityDirectory.Seed] =
+                members.filter { $0.status != .left }.map(IdentityDirectory.Seed.init)
+                + away.filter {
+                    !$0.isWorker && MachineName($0.name).map(identities.isRemoved) == false
+                }
             guard let data = try? JSONEncoder().encode(seeds) else { return }
             try? Folder.replace(Self.name, in: directory, with: [Array(data)])
         }
@@ -55,6 +65,8 @@ extension IdentityDirectory.Contents {
 }
 
 extension IdentityDirectory.Seed {
+    package var isWorker: Bool { (try? GossipCertificate(decoding: certificate))?.isWorker == true }
+
     init(_ member: GossipMember) {
         self.init(
             name: member.name.text, address: member.address.ip, port: member.address.port,

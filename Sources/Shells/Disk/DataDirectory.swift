@@ -114,8 +114,7 @@ package final class DataDirectory {
         else {
             throw ShellError(
                 .corrupt, "read \(file)",
-                underlying: "it contains no cluster ID. Restore its single line from the cluster ID"
-                    + " that `podmesh status` shows on another node.")
+                underlying: "it contains no cluster ID; delete it")
         }
         return String(text.dropLast())
     }

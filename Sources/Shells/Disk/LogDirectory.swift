@@ -102,9 +102,22 @@ package final class LogDirectory: Sendable {
         } catch {
             throw ShellError(
                 .corrupt, "read the WAL in \(path)",
-                underlying: "\(error). Restore the directory from a copy, or run \"podmesh forget\""
-                    + " and join again")
+                underlying: "\(error)")
         }
+    }
+
+    /// The same for a worker. Its WAL holds no records, so one that does not open is replaced.
+    package static func openOrReplace(
+        _ path: String, clusterID: String, keys: StorageKeys
+    ) throws(ShellError) -> Contents {
+        if let contents = try? open(path, clusterID: clusterID, keys: keys) { return contents }
+        do {
+            let directory: DataDirectory = try DataDirectory.open(path, clusterID: clusterID)
+            defer { withExtendedLifetime(directory) {} }
+            try? FileTree.remove(directory.logPath)
+            _ = try WriteAheadLog.open(directory: directory.logPath, keys: keys)
+        }
+        return try open(path, clusterID: clusterID, keys: keys)
     }
 
     /// Who is told, on the disk's thread, what has become durable.

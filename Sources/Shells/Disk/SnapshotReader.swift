@@ -154,8 +154,6 @@ package final class SnapshotReader: Sendable {
     static func damaged(_ path: String, at offset: Int, _ why: String) -> ShellError {
         ShellError(
             .corrupt, "read the snapshot",
-            underlying: "\(path) is corrupt at byte \(offset): \(why). If it is this node's own"
-                + " snapshot, run \"podmesh forget\", which keeps the files for inspection, and"
-                + " join again; the other voters have the data. If it is a backup, use another.")
+            underlying: "\(path) is corrupt at byte \(offset): \(why)")
     }
 }

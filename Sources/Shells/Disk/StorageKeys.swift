@@ -58,7 +58,6 @@ package struct StorageKeys: Codable, Sendable, Equatable {
             .identity, operation,
             underlying: "\(path) is encrypted with storage key \(Self.name(of: id)), but this"
                 + " node's identity has \(held). Put back the identity/ directory that belongs to"
-                + " this data directory. If it is lost, the data cannot be decrypted: run"
-                + " \"podmesh forget\" and join again.")
+                + " this data directory, if you have it")
     }
 }

@@ -34,7 +34,7 @@ package struct StoredState: Sendable {
         } catch {
             throw ShellError(
                 .corrupt, "read the WAL in \(path)",
-                underlying: "\(error); use another node, or a backup")
+                underlying: "\(error)")
         }
         for entry in entries {
             if case .command(let bytes) = entry.payload {

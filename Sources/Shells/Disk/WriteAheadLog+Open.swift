@@ -7,7 +7,7 @@ extension WriteAheadLog {
     ///
     /// A frame that a crash left unfinished at the very end is cut off: it was never acknowledged.
     /// Damage anywhere else, or a missing file, is refused, because the records behind it were
-    /// promises; the error says where, and what to do.
+    /// promises; the error says where.
     ///
     /// - Parameter mayCreate: Makes the log when there is none. A daemon that ran before must
     ///   find its log: an empty one would forget votes and entries that others count on.
@@ -63,15 +63,21 @@ extension WriteAheadLog {
         return (log, records)
     }
 
-    /// The records that `open` would return. It repairs and removes nothing.
+    /// The records that `open` would return. It repairs and removes nothing, and does without a
+    /// damaged marker, so that a server without peers can save what its segments hold.
     static func peek(directory: String, keys: StorageKeys) throws(ShellError) -> [[UInt8]] {
-        let marker: LogMarker? = try LogMarker.read(in: directory)
+        let marker: LogMarker? = try? LogMarker.read(in: directory)
         let numbers: [UInt64] = try Folder.list(directory).compactMap {
             LogSegment.number(ofName: $0)
         }
         let newest: UInt64 = marker?.number ?? 1
         guard numbers.last ?? 0 >= newest else { throw missing(newest, in: directory) }
         return try readRecords(in: directory, numbers: numbers, keys: keys, marker: marker).1
+    }
+
+    /// Whether the file that names the newest segment is there and sound.
+    package static func hasMarker(in directory: String) -> Bool {
+        (try? LogMarker.read(in: directory)) != nil
     }
 
     typealias Piece = (segment: LogSegment, bytes: [UInt8])
@@ -233,19 +239,15 @@ extension WriteAheadLog {
         }
     }
 
-    private static let advice =
-        "This node has lost Raft state that it acknowledged. Run \"podmesh forget\", which keeps"
-            + " the files for inspection, and join again; the other voters have the data."
-
     static func damaged(_ path: String, at offset: Int, _ why: String) -> ShellError {
         ShellError(
             .corrupt, "read the WAL",
-            underlying: "\(path) is corrupt at byte \(offset): \(why). \(advice)")
+            underlying: "\(path) is corrupt at byte \(offset): \(why)")
     }
 
     private static func missing(_ number: UInt64, in directory: String) -> ShellError {
         ShellError(
             .corrupt, "read the WAL",
-            underlying: "\(directory)/\(LogSegment.name(number)) is missing. \(advice)")
+            underlying: "\(directory)/\(LogSegment.name(number)) is missing")
     }
 }

@@ -29,6 +29,7 @@ extension MachineFacts {
         facts.swapBytes = (MachineStatistics.fields("/proc/meminfo")["SwapTotal:"]?.first ?? 0)
             * 1_024
         facts.hugePages = hugePages(in: "/sys/kernel/mm/hugepages")
+        facts.thermalThrottlePaths = thermalThrottlePaths(in: "/sys/devices/system/cpu")
         facts.resolver = DNSConfiguration.machine()
         facts.hostsFile = file("/etc/hosts") ?? ""
         let product = line("/sys/class/dmi/id/product_uuid")
@@ -56,6 +57,12 @@ extension MachineFacts {
             else { return nil }
             return HugePages(pageBytes: kibibytes << 10, bytes: count * (kibibytes << 10))
         }
+    }
+
+    /// Only some processors have them.
+    package static func thermalThrottlePaths(in directory: String) -> [String] {
+        ((try? FileTree.entries(of: directory)) ?? [])
+            .map { "\(directory)/\($0)/thermal_throttle" }.filter { access($0, F_OK) == 0 }
     }
 
     /// The value of PRETTY_NAME (os-release(5)).

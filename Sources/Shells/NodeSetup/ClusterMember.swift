@@ -1,3 +1,4 @@
+import Base
 import ClusterSetup
 import Daemon
 import DaemonProcess
@@ -31,17 +32,27 @@ struct ClusterMember: Sendable {
             }
     }
 
-    /// Whether a peer rejects this node's certificate. It needs no running daemon.
-    static func isRemoved(_ configuration: MachineConfiguration) async -> Bool {
-        await responseCodes(ofPeersOf: configuration, to: "/api").contains(401)
+    /// Whether a server rejects this node's certificate, and not for its dates. It needs no running
+    /// daemon.
+    static func isRemoved(_ configuration: MachineConfiguration, asking host: String? = nil) async
+        -> Bool
+    {
+        let directory: IdentityDirectory = .init(dataDirectory: configuration.dataDirectory)
+        guard let pem = try? directory.read().certificatePEM,
+            let validity = CertificateValidity(pem: pem)
+        else { return false }
+        return await responses(ofServersOf: configuration, and: host.map { [$0] } ?? [], to: "/api")
+            .contains {
+                $0.code == 401 && validity.includes($0.date.flatMap(HTTPDate.time) ?? .now)
+            }
     }
 
-    /// What the peers that are reachable respond to a GET with this node's certificate. They are
+    /// What the servers that are reachable respond to a GET with this node's certificate. They are
     /// verified as on Raft's links, so with `update` a wrong clock does not hide them.
-    static func responseCodes(
-        ofPeersOf configuration: MachineConfiguration, and addresses: [String] = [],
+    static func responses(
+        ofServersOf configuration: MachineConfiguration, and addresses: [String],
         trusting update: TrustUpdate? = nil, to path: String
-    ) async -> Set<Int> {
+    ) async -> [HTTPClient.Response] {
         let directory: String = configuration.dataDirectory
         guard let identity = try? IdentityDirectory(dataDirectory: directory).read(),
             let trust = try? MachineTrust(identity)
@@ -51,19 +62,20 @@ struct ClusterMember: Sendable {
         }
         let peers: [IdentityDirectory.Seed] =
             PeersFile(dataDirectory: directory).read() + identity.seeds
-        return await withTaskGroup(of: Int?.self) { group in
+        return await withTaskGroup(of: HTTPClient.Response?.self) { group in
             for address in Set(
-                peers.filter { $0.name != identity.machine }.map(\.address) + addresses)
+                peers.filter { $0.name != identity.machine && !$0.isWorker }.map(\.address)
+                    + addresses)
             {
                 var client: HTTPClient = HTTPClient(
                     target: .tls(
                         host: address, port: configuration.api.port, context: trust.peerClient))
                 client.verify = trust.verifyPeer
-                group.addTask { [client] in try? await client.request(.GET, path).code }
+                group.addTask { [client] in try? await client.request(.GET, path) }
             }
-            var codes: Set<Int> = []
-            for await case let code? in group { codes.insert(code) }
-            return codes
+            var responses: [HTTPClient.Response] = []
+            for await case let response? in group { responses.append(response) }
+            return responses
         }
     }
 }

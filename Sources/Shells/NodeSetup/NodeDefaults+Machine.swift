@@ -1,5 +1,6 @@
 import Base
 import ClusterSetup
+import Daemon
 import Foundation
 import HostSystem
 import JSON
@@ -37,7 +38,7 @@ extension NodeDefaults.Surroundings {
         throw SetupError(
             "this machine has the address \(server), as does the node to join through; there, set "
                 + "address in \(NodeUp.configurationPath) to one in a network of both, restart the "
-                + "daemon, and run \"podmesh up\" for a new token")
+                + "daemon, and get a new token: \(TokenAdvice.text())")
     }
 
     private static func routes(to host: String?) throws -> String {

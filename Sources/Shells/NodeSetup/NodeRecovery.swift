@@ -1,9 +1,11 @@
 import Backups
 import Base
 import ClusterSetup
+import DaemonProcess
 import HostSystem
 import JSON
 package import NodeConfiguration
+import OutboundHTTP
 
 /// `podmesh recover`: continues a cluster that has lost its quorum on this node alone.
 package struct NodeRecovery: Sendable {
@@ -18,13 +20,14 @@ package struct NodeRecovery: Sendable {
     /// Returns the command with which the other nodes join again.
     ///
     /// - Parameter confirm: throws to leave everything as it is.
-    package func run(confirm: () throws -> Void) async throws -> String {
-        let disk: DiskRecovery = DiskRecovery(configuration)
+    package func run(keepingWorkers: Bool, confirm: () throws -> Void) async throws -> String {
+        if let copy = await NodeReadiness.copy(configuration) { throw SetupError(copy.description) }
+        let disk: DiskRecovery = DiskRecovery(configuration, keepsWorkers: keepingWorkers)
         let services: NodeServices = NodeServices(configuration: configuration)
         if disk.isInterrupted {
             say("Finishing an interrupted recovery.")
             try services.whileDaemonIsStopped { try recover(disk) }
-        } else if case let preview = try disk.preview(), !preview.isOnlyVoter {
+        } else if case let preview = try self.preview(of: disk), !preview.isOnlyVoter {
             try await requireLostQuorum(preview)
             try configuration.checkMayVote(to: "recover the cluster")
             say(description(of: preview))
@@ -36,6 +39,15 @@ package struct NodeRecovery: Sendable {
             say("\(configuration.name) is the only voter, so it needs no recovery.")
         }
         return try await NodeUp(defaults: NodeDefaults(), token: nil, say: say).start(configuration)
+    }
+
+    private func preview(of disk: DiskRecovery) throws -> DiskRecovery.Preview {
+        do {
+            return try disk.preview()
+        } catch {
+            guard let damage = StateCheck(configuration).problem() else { throw error }
+            throw SetupError(damage.description)
+        }
     }
 
     private func recover(_ disk: DiskRecovery) throws {
@@ -53,9 +65,11 @@ package struct NodeRecovery: Sendable {
         let status: [UInt8]? = try? await AdministrationClient(configuration: configuration)
             .get(AdministrationClient.statusPath)
         let leader: String? = status.flatMap { try? JSON(parsing: $0) }?["raft"]?["leader"]?.string
-        let codes: Set<Int> = await ClusterMember.responseCodes(
-            ofPeersOf: configuration, and: preview.otherAddresses, trusting: preview.trust,
-            to: "/api/v1/nodes/\(configuration.name)")
+        let codes: Set<Int> = await Set(
+            ClusterMember.responses(
+                ofServersOf: configuration, and: preview.otherAddresses, trusting: preview.trust,
+                to: "/api/v1/nodes/\(configuration.name)"
+            ).map(\.code))
         if codes.contains(401) {
             throw ShellError(
                 .badRequest, "recover the cluster",
@@ -79,7 +93,7 @@ package struct NodeRecovery: Sendable {
             its disk, up to revision \(preview.revision), among them:
             \(examples.joined(separator: "\n"))
             Writes that reached only other nodes are lost. These nodes are removed, and must be \
-            off or reset: \(preview.otherNodes.map(\.text).joined(separator: ", ")).
-            """
+            off or reset: \(preview.removedNodes.map(\.text).joined(separator: ", ")).
+            """ + (SnapshotRestore.notice(ofKept: preview.keptWorkers).map { "\n\($0)" } ?? "")
     }
 }

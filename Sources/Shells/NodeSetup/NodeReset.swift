@@ -3,6 +3,7 @@ import Base
 import Ceph
 import ClusterSetup
 import ContainerRuntime
+import Daemon
 import DaemonProcess
 import Disk
 import Foundation
@@ -19,36 +20,45 @@ package struct NodeReset: Sendable {
     private let configuration: MachineConfiguration
     private let say: @Sendable (String) -> Void
 
+    package static let workerAdvice: String =
+        "To join as a worker again: \(TokenAdvice.text(for: WorkerProfile()))."
+
     package init(_ configuration: MachineConfiguration, say: @escaping @Sendable (String) -> Void) {
         self.configuration = configuration
         self.say = say
     }
 
-    /// - Parameter isForced: goes on where the node cannot leave its cluster.
-    package func run(deletingVolumes: Bool, isForced: Bool) async throws {
+    /// - Parameters:
+    ///   - isForced: goes on where the node cannot leave its cluster.
+    ///   - confirm: is told whether this machine is a copy of a node, and throws to change nothing.
+    package func run(deletingVolumes: Bool, isForced: Bool, confirm: (Bool) throws -> Void)
+        async throws
+    {
+        // Whatever a copy asked of the cluster would happen to its original.
+        let isCopy: Bool = await NodeReadiness.copy(configuration) != nil
+        try confirm(isCopy)
         let storage: StorageAdministration = StorageAdministration(configuration, say: say)
-        if storage.isMember(configuration.name.text) {
+        if !isCopy, storage.isMember(configuration.name.text) {
             do {
                 try await storage.disable(configuration.name.text, isForced: false)
             } catch  where isForced {
                 say("\(error)")
             }
         }
-        try await leave(isForced: isForced)
+        let wasWorker: Bool = IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker
+        if !isCopy { try await leave(isForced: isForced) }
         let services: NodeServices = NodeServices(configuration: configuration)
         try services.stopDaemon()
         let stopped: Int = time(nil) + 1
-        if access(configuration.dataDirectory, F_OK) == 0 {
-            // A process that exits loses its command line before it closes its files.
-            _ = try DataDirectory.lock(configuration.dataDirectory, waiting: .seconds(30))
-            try FileTree.remove(try DataDirectory.forget(configuration.dataDirectory))
-        }
+        if !isCopy { try removeState() }
         try Folder.remove(NodeUp.kubeconfigPath)
         try BackupWorkspace.remove(configuration)
         say("Removing Pods.")
         try services.startRuntime()
         try await removePods()
-        try await storage.stop(erasing: deletingVolumes)
+        // A copy's OSD may be on a disk that it shares with its original.
+        try await storage.stop(erasing: deletingVolumes && !isCopy)
+        if isCopy { try removeStateOfCopy() }
         try services.stopRuntime()
         try NetworkReset.run(configuration)
         var leftovers: [String] = [
@@ -77,9 +87,32 @@ package struct NodeReset: Sendable {
             try Folder.syncFileSystem(of: path)
         }
         say(
-            "\(configuration.name) is reset."
+            "\(isCopy ? "This copy" : configuration.name.text) is reset."
                 + (deletingVolumes
                     ? "" : " Volume data stays in \(configuration.storage.localDirectory)."))
+        if isCopy { say("To make it a new node, \(CloneCheck.joinAdvice).") }
+        if wasWorker { say(Self.workerAdvice) }
+    }
+
+    private func removeState() throws {
+        if access(configuration.dataDirectory, F_OK) == 0 {
+            // A process that exits loses its command line before it closes its files.
+            _ = try DataDirectory.lock(configuration.dataDirectory, waiting: .seconds(30))
+            try FileTree.remove(try DataDirectory.forget(configuration.dataDirectory))
+        }
+    }
+
+    /// Under any name, the machine would start its original's OSD and monitor. The identity goes
+    /// last, so that a reset that is repeated still knows the machine for a copy.
+    private func removeStateOfCopy() throws {
+        let ceph: String = CephFiles(configuration).root
+        if access(ceph, F_OK) == 0 {
+            let aside: String = DataDirectory.unusedAside(configuration.dataDirectory)
+            try Folder.rename(ceph, to: aside, calls: DiskCalls())
+            try Folder.sync(configuration.dataDirectory, calls: DiskCalls())
+            say("Moved the copy of \(ceph) to \(aside), which you can delete.")
+        }
+        try removeState()
     }
 
     private func leave(isForced: Bool) async throws(ShellError) {
@@ -95,7 +128,7 @@ package struct NodeReset: Sendable {
             guard await !ClusterMember.isRemoved(configuration) else {
                 return say("Left the cluster.")
             }
-            let removal: String = "\"podmesh members remove \(configuration.name)\" on another node"
+            let removal: String = "\"podmesh members remove \(configuration.name)\" on a server"
             guard !isForced else { return say("If the cluster goes on, run \(removal).") }
             throw ShellError(
                 .other, "leave the cluster",

@@ -85,6 +85,12 @@ package struct NodeUp: Sendable {
     /// The steps for a server that is in a cluster.
     func start(_ configuration: MachineConfiguration) async throws -> String {
         try await startServices(configuration)
+        // After a change of address, kubectl works only with the renewed certificate.
+        let identity: IdentityDirectory = .init(dataDirectory: configuration.dataDirectory)
+        try? await poll(for: .seconds(15), each: .milliseconds(100), or: "") {
+            try ClusterAuthority.certificate(
+                identity.read().certificatePEM, isGoodAt: [configuration.address])
+        }
         let administration: ClusterAdministration = .init(configuration: configuration)
         // Earlier versions did not sync it, so a power cut may have left it empty.
         if (try? SystemFile.bytes(of: Self.kubeconfigPath))?.isEmpty ?? true {
@@ -115,6 +121,9 @@ package struct NodeUp: Sendable {
         let path: String = Self.configurationPath
         if let node = try MachineConfiguration.ofMember() {
             if !defaults.options.isEmpty { say("\(path) exists, and overrides the options.") }
+            if token != nil {
+                say("The token is not used, because this machine already has a node's identity.")
+            }
             try await check(node)
             try keepProxy(for: node)
             return (node, nil)
@@ -178,10 +187,22 @@ package struct NodeUp: Sendable {
                 inPEM: try identity.read().trustedPEM
             )
             .map { ClusterAuthority.fingerprint(ofPEM: $0) }
-            guard let token, !known.contains(token.fingerprint) else { return }
+            guard let token else { return }
+            if known.contains(token.fingerprint) {
+                guard await ClusterMember.isRemoved(configuration, asking: try join?.host) else {
+                    return say(
+                        "Node \(configuration.name) is in the token's cluster already, and keeps "
+                            + "its name and role.")
+                }
+                throw ShellError(
+                    .identity, "join the token's cluster",
+                    underlying: "this node was removed from it; run \"podmesh reset\", which keeps "
+                        + "PVC data, and then this command again")
+            }
             throw ShellError(
                 .wrongOwner, "join the token's cluster",
-                underlying: "this node belongs to another one; run \"podmesh reset\" first")
+                underlying: "this node belongs to another one, or has an earlier CA; run "
+                    + "\"podmesh reset\" first, which ends a cluster that has no other server")
         }
         if let join = try join {
             try await join.join(as: configuration)
@@ -198,9 +219,19 @@ package struct NodeUp: Sendable {
     private func waitUntilReady(_ configuration: MachineConfiguration) async throws {
         let deadline: Instant = .now + Self.readyTimeout
         var shown: String?
+        var nextRemovalCheck: Instant = .now + .seconds(10)
         while let reason = await NodeReadiness.obstacle(of: configuration) {
             if reason != shown { say("Waiting for the node: \(reason)") }
             shown = reason
+            if nextRemovalCheck <= .now {
+                if let copy = await NodeReadiness.copy(configuration) {
+                    throw SetupError(copy.description)
+                }
+                if let removal = await NodeReadiness.removal(of: configuration) {
+                    throw SetupError("\(removal.message); \(removal.fix)")
+                }
+                nextRemovalCheck = .now + .minutes(1)
+            }
             guard Instant.now < deadline else {
                 throw ShellError(
                     .other, "wait for the node to be Ready",

@@ -150,6 +150,17 @@ package struct ClusterAuthority: Sendable {
         }
     }
 
+    /// The address that a server had when it got the certificate; nil for a worker's.
+    package static func nodeAddress(inPEM text: String) -> String? {
+        guard let certificate = try? Certificate(pemEncoded: text),
+            let names = try? certificate.extensions.subjectAlternativeNames
+        else { return nil }
+        for case .ipAddress(let octets) in names {
+            return octets.bytes.map { String($0) }.joined(separator: ".")
+        }
+        return nil
+    }
+
     /// Makes a key and a client certificate for a user; groups become organizations.
     package func issueUser(
         _ name: String, groups: [String], at now: WallTime

@@ -9,6 +9,7 @@ package struct IdentityDirectory: Sendable {
     package let path: String
 
     private let dataDirectory: String
+    private var name: String = "identity.json"
 
     package init(dataDirectory: String) {
         self.dataDirectory = dataDirectory
@@ -155,9 +156,12 @@ package struct IdentityDirectory: Sendable {
         guard !exists, try DataDirectory.clusterID(of: dataDirectory) == nil else {
             throw ShellError(
                 .wrongOwner, "\(operation) in \(dataDirectory)",
-                underlying: "the directory belongs to a cluster already; start the node with"
-                    + " \"podmesh run\", or stop it and move its state aside with \"podmesh"
-                    + " forget\"")
+                underlying: "the directory belongs to a cluster already; "
+                    + (exists
+                        ? "start the node with \"podmesh run\", or stop it and move its state aside"
+                            + " with \"podmesh forget\""
+                        : "\(file) is missing, so run \"podmesh forget\", and then join again or"
+                            + " restore a backup"))
         }
     }
 
@@ -174,7 +178,7 @@ package struct IdentityDirectory: Sendable {
         do {
             return try JSONDecoder().decode(Contents.self, from: Data(bytes))
         } catch {
-            throw ShellError(.corrupt, "read \(file)", underlying: "\(error)")
+            throw ShellError(.corrupt, "read \(file)", underlying: "the file is corrupt")
         }
     }
 
@@ -192,9 +196,21 @@ package struct IdentityDirectory: Sendable {
             throw ShellError(.other, "write \(file)", underlying: "\(error)")
         }
         try Folder.make(path)
-        try Folder.replace(Self.name, in: path, with: [Array(data)], calls: calls)
+        try Folder.replace(name, in: path, with: [Array(data)], calls: calls)
+        do {
+            try Folder.replace(spare.name, in: path, with: [Array(data)])
+        } catch {
+            // An outdated spare would keep retired keys. The daemon's next start writes another.
+            unlink(spare.file)
+        }
     }
 
-    private static let name = "identity.json"
-    private var file: String { "\(path)/\(Self.name)" }
+    /// A second copy of the file. Without its keys, neither the WAL nor a snapshot can be read.
+    package var spare: IdentityDirectory {
+        var spare: IdentityDirectory = self
+        spare.name = "spare.json"
+        return spare
+    }
+
+    package var file: String { "\(path)/\(name)" }
 }

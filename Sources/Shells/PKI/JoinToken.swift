@@ -41,8 +41,7 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
         else {
             throw ShellError(
                 .badRequest, "read the join token",
-                underlying: "expected the form ID.SECRET@FINGERPRINT; run \"podmesh token create\""
-                    + " on a node of the cluster to get one")
+                underlying: "expected the form ID.SECRET@FINGERPRINT; \(TokenAdvice.text())")
         }
         self.init(
             id: String(parts[0]), secret: String(parts[1]), fingerprint: String(halves[1]))

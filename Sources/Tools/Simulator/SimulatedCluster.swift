@@ -143,10 +143,10 @@ package final class SimulatedCluster {
         world.add(RepeatedRequest(request: Requests.write(.patch, path, patch, contentType: type)))
     }
 
-    /// Does what `VolumeNotDetached` Events ask of the operator. Returns whether there were any.
+    /// Does what an operator must do about Pods on lost nodes. Returns whether there were any.
     func forceDeleteUnfencedPods() -> Bool {
         let names: [String] = objects(.events).filter { $0["reason"] == "VolumeNotDetached" }
-            .compactMap { $0["involvedObject"]?["name"]?.string }
+            .compactMap { $0["involvedObject"]?["name"]?.string } + abandonedPods
         for name in names {
             let query: String = "gracePeriodSeconds=0&fieldSelector=metadata.name%3D\(name)"
             world.add(RepeatedRequest(request: Requests.delete(Requests.pods, query: query)))

@@ -2,7 +2,7 @@ import Base
 
 /// What a run has besides the usual work. Each is drawn on its own, so that all of them meet.
 package enum SimulatedFeature: String, CaseIterable, Sendable {
-    case workers, loadBalancers, csiVolumes, replicatedStorage, backups
+    case workers, loadBalancers, csiVolumes, replicatedStorage, backups, fenceAnnotation
 
     package static func all(of seed: UInt64) -> [SimulatedFeature] {
         var random: Random = Random(seed: seed ^ 0xFEA7)

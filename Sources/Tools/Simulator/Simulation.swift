@@ -54,6 +54,7 @@ package struct Simulation {
                 cluster.startVolumeLoad(trouble: random.fraction() * 0.25)
                 cluster.moveVolumes()
             }
+            if features.contains(.fenceAnnotation) { cluster.startFencedLoad() }
             if workers > 0 { cluster.startSecretLoad() }
             if features.contains(.replicatedStorage) { cluster.enableStorage() }
             if features.contains(.backups) { cluster.enableBackups() }
@@ -64,7 +65,7 @@ package struct Simulation {
             }
             for (after, fault) in plan.faults { world.schedule(fault, after: after) }
             world.run(for: plan.length)
-            problem = settle(cluster)
+            problem = settle(cluster) ?? cluster.checkLossOfOnlyVoter(&random)
         }
         return SimulationReport(world, length, problem: problem)
     }

@@ -100,7 +100,7 @@ struct BackupCommand: AsyncParsableCommand {
             }
             let administration: BackupAdministration = try machine.administration()
             let objects: BackupObjects = try await administration.objects()
-            let backups: [StoredBackup] = try await administration.backups(objects)
+            let backups: [StoredBackup] = try await administration.allBackups(objects)
             print(BackupTable.text(backups, objects, of: title, as: output))
         }
     }
@@ -174,6 +174,9 @@ struct BackupCommand: AsyncParsableCommand {
         @Flag(help: "With --cluster: never write to the repository.")
         var rehearse: Bool = false
 
+        @Flag(help: "With --cluster: a node that has written backups from two addresses has moved.")
+        var acceptNewAddress: Bool = false
+
         @OptionGroup var source: Repository
 
         @Option(help: "Whose backups to use, if \"podmesh backup list\" shows several series.")
@@ -208,6 +211,9 @@ struct BackupCommand: AsyncParsableCommand {
                 throw ValidationError("--as and --partial need --pvc")
             }
             guard cluster || !rehearse else { throw ValidationError("--rehearse needs --cluster") }
+            guard cluster || !acceptNewAddress else {
+                throw ValidationError("--accept-new-address needs --cluster")
+            }
             guard at == nil || limit != nil else {
                 throw ValidationError("--at must be like 2026-03-01T12:00:00Z or 2026-03-01")
             }
@@ -218,7 +224,8 @@ struct BackupCommand: AsyncParsableCommand {
 
         func run() async throws {
             func ask() throws { if !yes { try confirm() } }
-            let choice: BackupChoice = BackupChoice(series: series, until: limit)
+            var choice: BackupChoice = BackupChoice(series: series, until: limit)
+            choice.acceptsNewAddress = acceptNewAddress
             if let key = claim.key {
                 return try await machine.administration()
                     .restore(key, as: copyName, choice, isPartial: partial, confirm: ask)
@@ -238,7 +245,7 @@ struct BackupCommand: AsyncParsableCommand {
                 ClusterRestore(from: restic, choice, isRehearsal: rehearse, say: say), confirm: ask)
             remark(
                 "Pods wait until their PVCs are restored; \"podmesh doctor\" says what each needs. "
-                    + "To add the other machines, run this on them:\n\n")
+                    + "To add other servers, run this on them:\n\n")
             printRejoin(join)
         }
     }

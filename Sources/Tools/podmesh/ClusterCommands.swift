@@ -43,8 +43,8 @@ struct InitCommand: AsyncParsableCommand {
 
                 podmesh run --config \(machine.path)
 
-            The administrator's kubeconfig is \(kubeconfig). Other nodes can join with this token, \
-            which is valid for 24 hours:
+            The administrator's kubeconfig is \(kubeconfig). Other servers can join with this \
+            token, which is valid for 24 hours:
 
             """)
         print(result.joinToken)
@@ -57,7 +57,7 @@ struct JoinCommand: AsyncParsableCommand {
 
     @OptionGroup var machine: ConfigurationOption
 
-    @Option(help: "The API of any node in the cluster, as ADDRESS or ADDRESS:PORT.")
+    @Option(help: "The API of any server in the cluster, as ADDRESS or ADDRESS:PORT.")
     var server: String
 
     @Option(help: "The join token that \"podmesh init\" or \"podmesh token create\" printed.")
@@ -102,15 +102,17 @@ struct ForgetCommand: ParsableCommand {
             Use this before the node rejoins or restores a backup. It moves the node's identity, \
             WAL and snapshot to a new directory under dataDirectory. PVC data stays in place. The \
             daemon must be stopped. To remove the node from the cluster, run "podmesh members \
-            remove NAME" on another node.
+            remove NAME" on a server.
             """)
 
     @OptionGroup var machine: ConfigurationOption
 
     func run() throws {
         let configuration = try machine.read()
+        let wasWorker: Bool = IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker
         let old = try DataDirectory.forget(configuration.dataDirectory)
         remark("\(configuration.name) is in no cluster now. Its old state is in \(old).\n")
+        if wasWorker { remark("\(NodeReset.workerAdvice)\n") }
     }
 }
 
@@ -173,6 +175,9 @@ struct TokenCommand: AsyncParsableCommand {
             let node: MachineConfiguration = try machine.read()
             let token: JoinToken = try await ClusterAdministration(configuration: node)
                 .createToken(lifetimeSeconds: Int64(hours) * 3_600, worker: worker ? profile : nil)
+            if !worker, isatty(STDERR_FILENO) == 1 {
+                remark("This token makes servers. For workers, add --worker.\n")
+            }
             print(worker ? NodeUp.command(joining: token, through: node) : "\(token)")
         }
     }

@@ -35,7 +35,7 @@ struct MembersCommand: AsyncParsableCommand {
                 token created after its removal. Removing a live node requires --yes. A voter \
                 that the quorum needs cannot be removed.
 
-                A compromised node has the CA's private keys. Remove it, then rotate the CA: \
+                A compromised server has the CA's private keys. Remove it, then rotate the CA: \
                 podmesh keyring rotate --now
                 """)
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterAdmin
+import DaemonProcess
 import Foundation
 import HostSystem
 import NodeConfiguration
@@ -31,7 +32,7 @@ struct UpCommand: AsyncParsableCommand {
         help: ArgumentHelp("Join the cluster that printed this token.", valueName: "token"))
     var token: String?
 
-    @Option(help: "A node to join through, as ADDRESS[:PORT], if the token names none.")
+    @Option(help: "A server to join through, as ADDRESS[:PORT], if the token names none.")
     var server: String?
 
     @Option(
@@ -75,9 +76,7 @@ struct UpCommand: AsyncParsableCommand {
             throw ValidationError(
                 token == nil
                     ? "--server needs --join"
-                    : "this token names no node; add --server, or use the token that "
-                        + "\"podmesh up\" prints on a node of the cluster"
-            )
+                    : "this token names no node; add --server with the address of a server")
         }
         try requireRoot()
         var defaults: NodeDefaults = NodeDefaults(name: name, address: address, isPatient: patient)
@@ -91,7 +90,7 @@ struct UpCommand: AsyncParsableCommand {
         .run()
         guard let command else { return }
         remark("To add a machine within 24 hours, run this on it:\n\n")
-        print("    \(command)")
+        printRejoin(command)
     }
 }
 
@@ -137,15 +136,43 @@ struct ResetCommand: AsyncParsableCommand {
     func run() async throws {
         try requireRoot()
         let configuration: MachineConfiguration = try machine.read()
-        if !yes {
+        let reset: NodeReset = NodeReset(configuration) { remark("\($0)\n") }
+        try await reset.run(deletingVolumes: deleteVolumes, isForced: force) { isCopy in
+            guard !yes else { return }
             let volumes: String = deleteVolumes ? ", and deletes its volumes and backups" : ""
             remark(
-                "This removes \(configuration.name) from its cluster and kills its Pods\(volumes). "
-                    + "On the last node it deletes the cluster.\n")
+                isCopy
+                    ? "This erases this copy's identity and cluster state and kills its Pods"
+                        + "\(volumes). The original stays in its cluster.\n"
+                    : "This removes \(configuration.name) from its cluster and kills its Pods"
+                        + "\(volumes). On the last node it deletes the cluster.\n")
             try confirm()
         }
-        try await NodeReset(configuration) { remark("\($0)\n") }
-            .run(deletingVolumes: deleteVolumes, isForced: force)
+    }
+}
+
+struct TakeOverCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "take-over", abstract: "Let this machine run as the node whose disk it has.",
+        discussion: """
+            The daemon does not start on what seems to be a copy of a node. Use this if the disk \
+            has moved to other hardware, or the original is off for good. It fails while the \
+            original responds.
+            """)
+
+    @OptionGroup var machine: ConfigurationOption
+
+    func run() async throws {
+        try requireRoot()
+        let node: MachineConfiguration = try machine.read()
+        let name: String = try IdentityDirectory(dataDirectory: node.dataDirectory).read().machine
+        guard let check = CloneCheck(node) else {
+            throw CleanExit.failure("this machine cannot be identified; see \"podmesh doctor\"")
+        }
+        try await check.takeOver()
+        remark(
+            "This machine is node \(name) now; start it with \"podmesh up\". Keep any other "
+                + "machine with this identity off.\n")
     }
 }
 
@@ -154,9 +181,12 @@ struct RecoverCommand: AsyncParsableCommand {
         commandName: "recover",
         abstract: "Continue a cluster that has lost its quorum on this node alone.",
         discussion: """
-            Keeps every write on this node's disk, and removes all other nodes. Works with or \
+            Keeps every write on this node's disk, and removes all other servers. Works with or \
             without a running daemon. If it is interrupted, run it again.
             """)
+
+    @Flag(inversion: .prefixedNo, help: "Whether the workers stay in the cluster.")
+    var workers: Bool = true
 
     @Flag(help: "Do not ask for confirmation.")
     var yes: Bool = false
@@ -165,7 +195,7 @@ struct RecoverCommand: AsyncParsableCommand {
         try requireRoot()
         let configuration: MachineConfiguration = try .init(contentsOf: NodeUp.configurationPath)
         let join: String = try await NodeRecovery(configuration.ofServer()) { remark("\($0)\n") }
-            .run { if !yes { try confirm() } }
+            .run(keepingWorkers: workers) { if !yes { try confirm() } }
         remark("On each removed node that returns, run \"podmesh reset --force\", and then:\n\n")
         printRejoin(join)
     }

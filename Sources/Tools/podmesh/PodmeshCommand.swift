@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import HostSystem
 import NodeConfiguration
+import NodeSetup
 import Objects
 import PKI
 
@@ -22,7 +23,7 @@ struct PodmeshCommand: AsyncParsableCommand {
             UpCommand.self, DoctorCommand.self, ResetCommand.self, ContainerdCommand.self,
             InitCommand.self, JoinCommand.self, RunCommand.self, ForgetCommand.self,
             RecoverCommand.self, DashboardCommand.self, FailoverCommand.self, StorageCommand.self,
-            BackupCommand.self, ImagesCommand.self,
+            BackupCommand.self, ImagesCommand.self, TakeOverCommand.self,
             MembersCommand.self, StatusCommand.self, KeyringCommand.self, SnapshotCommand.self,
             TokenCommand.self, KubeconfigCommand.self, SimulateCommand.self, BenchCommand.self,
             ValidateCommand.self, CompletionCommand.self, VersionCommand.self, GuardCommand.self,
@@ -39,6 +40,11 @@ struct ConfigurationOption: ParsableArguments {
 
     /// The checked configuration; a mistake in it ends the command with the place of the mistake.
     func read() throws -> MachineConfiguration {
+        guard path != NodeUp.configurationPath || access(path, F_OK) == 0 || errno != ENOENT else {
+            throw CleanExit.failure(
+                "\(path) does not exist, so this machine is no node; run the command on a node, "
+                    + "or name a configuration with --config")
+        }
         do throws(ConfigurationError) {
             return try MachineConfiguration(contentsOf: path)
         } catch {
@@ -69,7 +75,7 @@ struct CommandFailure: Error, CustomStringConvertible {
 /// Tells a person what is no part of the command's output.
 func remark(_ text: String) { FileHandle.standardError.write(Data(text.utf8)) }
 
-/// Prints the command for a cluster's former nodes, among which may be workers.
+/// Prints the command for further nodes, among which may be workers.
 func printRejoin(_ command: String) {
     FileHandle.standardOutput.write(Data("    \(command)\n".utf8))
     remark("\nThat makes a server. For a worker, use \"podmesh token create --worker\".\n")

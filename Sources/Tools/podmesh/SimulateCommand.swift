@@ -14,9 +14,8 @@ struct SimulateCommand: AsyncParsableCommand {
               podmesh simulate --seed 42                     one run
               podmesh simulate --seeds 500 --jobs 2          500 runs
               podmesh simulate --for 5m --jobs 2             run for 5 minutes
-              podmesh simulate --hours 300 --for 5m --jobs 2 300 cluster-hours; fails if they take \
-            more than 5 minutes
-              podmesh simulate --seed 1 --fresh 77 --hours 300 --for 5m   half of the hours from \
+              podmesh simulate --hours 20 --for 5m --jobs 2  20 cluster-hours, or exit 9
+              podmesh simulate --seed 1 --fresh 77 --hours 20   half of the hours from \
             seed 1, half from seed 77
               podmesh simulate -f app.yaml --nodes 50 --fail node-3@30s   how a node failure \
             affects an application
@@ -124,13 +123,16 @@ struct SimulateCommand: AsyncParsableCommand {
     private func runStorage(from first: UInt64) throws {
         var cuts = 0
         for seed in (0..<(seeds ?? 1)).map({ first &+ UInt64($0) }) {
-            var simulation = StorageSimulation(seed: seed, trace: trace ? { print($0) } : nil)
-            if let failure = simulation.run() {
-                print("\(failure.kind.word) failure \(failure)")
-                print("replay with: podmesh simulate --storage --seed \(seed) --trace")
-                throw ExitCode(failure.kind.rawValue)
+            for isSharing in [false, true] {
+                var simulation: StorageSimulation = StorageSimulation(
+                    seed: seed, isSharing: isSharing, trace: trace ? { print($0) } : nil)
+                if let failure = simulation.run() {
+                    print("\(failure.kind.word) failure \(failure)")
+                    print("replay with: podmesh simulate --storage --seed \(seed) --trace")
+                    throw ExitCode(failure.kind.rawValue)
+                }
+                cuts += simulation.cutCount
             }
-            cuts += simulation.cutCount
         }
         print("storage has converged after \(cuts) power cuts, from seed \(first)")
     }

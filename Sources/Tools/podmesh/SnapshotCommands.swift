@@ -6,13 +6,14 @@ import Disk
 import Foundation
 import HostSystem
 import NodeConfiguration
+import NodeSetup
 
 struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot", abstract: "Back up, verify and restore the cluster's objects.",
         discussion: """
             A snapshot holds every object at one revision, including Secrets. It is encrypted, and \
-            can be decrypted with the data directory of any node that was a member when it was \
+            can be decrypted with the data directory of a server that was a member when it was \
             saved, or with its passphrase, if it has one. See docs/guides/backup.md for the \
             recovery steps.
             """,
@@ -22,7 +23,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Save the running cluster's objects to a file.",
             discussion: """
-                Works on any node, also without a quorum. The file is verified before it gets its \
+                Works on a server, also without a quorum. The file is verified before it gets its \
                 final name. It is encrypted for the cluster's nodes: if all their data \
                 directories are lost, only a passphrase can decrypt it.
                 """)
@@ -122,7 +123,7 @@ struct SnapshotCommand: AsyncParsableCommand {
             discussion: """
                 Writes the configured dataDirectory, which must hold no cluster state. Then start \
                 this node with \"podmesh run\", and run \"podmesh forget\" and \"podmesh join\" \
-                on the others. Decrypt the snapshot with --identity or --passphrase-file. With \
+                on other servers. Decrypt the snapshot with --identity or --passphrase-file. With \
                 --identity, existing certificates and kubeconfigs stay valid.
                 """)
 
@@ -133,7 +134,7 @@ struct SnapshotCommand: AsyncParsableCommand {
 
         @Option(
             help: """
-                The data directory of any node of the old cluster, such as /var/lib/podmesh/old. \
+                The data directory of a server of the old cluster, such as /var/lib/podmesh/old. \
                 Its key decrypts the snapshot and the CA keys. Without it the cluster gets a new \
                 CA, and clients need new kubeconfigs.
                 """,
@@ -145,13 +146,28 @@ struct SnapshotCommand: AsyncParsableCommand {
             completion: .file())
         var passphraseFile: String?
 
+        @Flag(
+            inversion: .prefixedNo,
+            help: """
+                Whether the old cluster's workers follow this one. Needs --identity. (default: \
+                only if this machine has the address of a former server)
+                """)
+        var workers: Bool?
+
+        func validate() throws {
+            guard workers != true || identity != nil else {
+                throw ValidationError("--workers needs --identity, which keeps the CA")
+            }
+        }
+
         func run() async throws {
             let configuration = try machine.read()
             try SnapshotArchive.checkTarget(configuration)
             let archive = try SnapshotArchive(
                 opening: file,
                 with: KeyEnvelope.Opener(identity: identity, passphraseFile: passphraseFile))
-            try archive.restore(configuration, oldFolder: identity, at: .now)
+            let notices: [String] = try await SnapshotRestore(configuration, oldFolder: identity)
+                .run(archive, keepingWorkers: workers)
             let summary = try archive.summary()
             remark(
                 """
@@ -160,9 +176,11 @@ struct SnapshotCommand: AsyncParsableCommand {
 
                     podmesh run --config \(machine.path)
 
-                Then create a token with "podmesh token create" and join the other nodes.
+                Then join the other nodes again, with a token from "podmesh token create" for \
+                servers, and from "podmesh token create --worker" for workers.
 
                 """)
+            for notice in notices { remark("\(notice)\n") }
         }
     }
 }

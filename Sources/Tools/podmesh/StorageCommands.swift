@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import Base
 import Ceph
 import ClusterAdmin
@@ -37,7 +38,16 @@ struct StorageCommand: AsyncParsableCommand {
         @Flag(name: .customLong("default"), help: "Make \"replicated\" the default StorageClass.")
         var asDefault: Bool = false
 
+        @Option(
+            name: .customLong("class"),
+            help: "Also serve this StorageClass, such as longhorn. Works alone once storage is on.")
+        var classes: [String] = []
+
         func run() async throws {
+            if size == nil, device == nil, !asDefault, !classes.isEmpty {
+                try requireRoot()
+                return try await machine.storage().serve(classes: classes)
+            }
             guard size == nil || device == nil,
                 let disk = size.flatMap({ OSDDisk(size: $0) })
                     ?? device.map({ OSDDisk(device: $0) }),
@@ -48,7 +58,7 @@ struct StorageCommand: AsyncParsableCommand {
             if let skew = try await Doctor(configuration).clockSkew().first {
                 throw CleanExit.failure("Ceph needs synchronized clocks: \(skew)")
             }
-            try await machine.storage().enable(on: disk, asDefault: asDefault)
+            try await machine.storage().enable(on: disk, asDefault: asDefault, classes: classes)
         }
     }
 
@@ -127,7 +137,9 @@ struct StorageCommand: AsyncParsableCommand {
     struct Export: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Copy a PVC's contents to a file.",
-            discussion: "A replicated PVC may be in use. For a local one, run this on its node.")
+            discussion:
+                "A replicated PVC may be in use. For a local one, run this on its server, or on "
+                + "any server if it is on a worker.")
 
         @OptionGroup var copy: Copy
 

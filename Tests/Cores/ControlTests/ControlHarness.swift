@@ -14,6 +14,8 @@ struct ControlHarness {
     private(set) var alive: Set<String> = []
     /// Every write the core asked for, in order.
     private(set) var writes: [ObjectWrite] = []
+    /// The user of each write.
+    private(set) var users: [ControlUser] = []
     private(set) var marks: [String] = []
     /// What the machines measure.
     var usage: (inout ControlHarness) -> PodUsage = { _ in PodUsage() }
@@ -122,7 +124,8 @@ struct ControlHarness {
             case .probe(let ticket, let question):
                 probes.append(question)
                 schedule(.milliseconds(5), .probe(ticket, question))
-            case .write(let ticket, let write):
+            case .write(let ticket, let write, let user):
+                users.append(user)
                 writes.append(write)
                 if case .delete(let key, _, _, _) = write { leaving.insert(key) }
                 let delay = random.span(from: .milliseconds(1), to: .milliseconds(20))

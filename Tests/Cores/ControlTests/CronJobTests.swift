@@ -64,6 +64,26 @@ import Testing
         #expect(times.next(after: start)?.rfc3339 == next)
     }
 
+    @Test(arguments: [
+        ("30 2 * * *", ["02:30 on 2024-03-31 is skipped", "02:30 on 2024-10-27 happens twice"]),
+        ("0 */2 * * *", ["02:00 on 2024-03-31 is skipped", "02:00 on 2024-10-27 happens twice"]),
+        ("0 2 25 10 *", ["02:00 on 2026-10-25 happens twice"]),
+        ("59 1 * * *", []), ("0 3 * * *", []), ("30 2 * * 1-5", []), ("30 2 1 * *", []),
+        ("*/5 * * * *", []), ("@daily", []), ("@every 24h", []),
+    ])
+    func `a run that a change of the clocks hits is named`(schedule: String, runs: [String]) {
+        func warnings(_ zone: JSON) -> [String] {
+            CronJob(["spec": ["schedule": .string(schedule), "timeZone": zone]])
+                .clockChangeWarnings(
+                    in: TimeZones { _ in Self.berlin }, at: WallTime(seconds: 1_700_000_000))
+        }
+        let text = "spec.schedule: when the clocks change in Europe/Berlin, the run at "
+            + runs.joined(separator: " and the run at ")
+            + "; choose another hour, or the time zone UTC"
+        #expect(warnings("Europe/Berlin") == (runs.isEmpty ? [] : [text]))
+        #expect(warnings("UTC") + warnings(.null) == [])
+    }
+
     /// Winter time but from March to October, as the tz database has it.
     private static let berlin: ZoneRules = {
         var bytes = Array("TZif2".utf8) + [UInt8](repeating: 0, count: 39)

@@ -229,7 +229,7 @@ import Testing
         core.lead([(key, set)], at: .zero, into: &out)
         func creates() -> [Ticket] {
             out.take().compactMap {
-                guard case .write(let ticket, .create(.pods, _)) = $0 else { return nil }
+                guard case .write(let ticket, .create(.pods, _), _) = $0 else { return nil }
                 return ticket
             }
         }
@@ -240,7 +240,7 @@ import Testing
             core.step(.finished(ticket, .failure(refusal)), at: .zero, into: &out)
         }
         let messages = out.take().compactMap { effect -> String? in
-            guard case .write(_, .create(.events, let event)) = effect else { return nil }
+            guard case .write(_, .create(.events, let event), _) = effect else { return nil }
             return event["message"]?.string
         }
         #expect(messages == ["Error creating: exceeded quota"])

@@ -80,6 +80,8 @@ import Testing
             }
             let isSettled = cluster.settle()
             #expect(isSettled)
+            // A write to a slice that was just deleted is repeated after a pause.
+            cluster.run(for: .milliseconds(300))
             #expect(Self.listed(cluster) == pods.map { "\($0):\($1[target] ?? 0)" }.sorted())
         }
     }

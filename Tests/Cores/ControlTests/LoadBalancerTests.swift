@@ -121,6 +121,35 @@ import Testing
         #expect(harness.addresses(of: "web") == ["192.168.0.3"])
     }
 
+    @Test(arguments: [true, false])
+    func `the Local policy names the label that a worker lacks`(hasPool: Bool) {
+        var harness = hasPool ? Self.pooled : Self.new
+        func problem() -> (message: String, fix: String)? {
+            ExposedService(harness.api[ControlHarness.service("web")] ?? [:]).loadBalancerProblem
+        }
+        harness.label(3, Node.workerLabel)
+        harness.expose("web", ["externalTrafficPolicy": "Local", "selector": ["app": "web"]])
+        #expect(harness.messages("NoEligibleNode").isEmpty)
+        harness.runPod(on: "machine-3", ports: [])
+        let fix = "run \"kubectl label node machine-3 --overwrite podmesh.io/load-balancer=true\""
+        #expect(harness.messages("NoEligibleNode").first?.contains(fix) == true)
+        #expect(problem()?.fix.hasPrefix(fix) == true)
+        harness.label(3, Node.loadBalancerLabel)
+        #expect(problem() == nil && harness.addresses(of: "web").count == 1)
+    }
+
+    @Test func `an Event says when labels exclude the requested node, or all`() {
+        var harness = Self.new
+        for number in 2...3 { harness.label(number, Node.workerLabel) }
+        harness.expose("web")
+        harness.expose("edge", ["loadBalancerIP": "192.168.0.2", "ports": [["port": 81]]])
+        #expect(harness.messages("AddressUnavailable").joined().contains("label node machine-2"))
+        #expect(harness.messages("NoEligibleNode").isEmpty)
+        let label = "node.kubernetes.io/exclude-from-external-load-balancers"
+        harness.label(1, label)
+        #expect(harness.messages("NoEligibleNode").joined().contains("machine-1 \(label)-"))
+    }
+
     @Test func `a pool gives each Service one address until it is exhausted`() {
         var harness = Self.cluster(["loadBalancer.addresses": "192.168.0.3,192.168.0.252/30"])
         harness.expose("a", ["loadBalancerIP": "192.168.0.253"])
@@ -255,6 +284,11 @@ extension ControlHarness {
         let annotations = JSON.object(JSONObject([(name, .string(value))]))
         let key = ObjectKey(.nodes, name: "machine-\(node)")
         write(.patch(key, ["metadata": ["annotations": annotations]]))
+    }
+
+    fileprivate mutating func label(_ node: Int, _ name: String) {
+        let key = ObjectKey(.nodes, name: "machine-\(node)")
+        write(.patch(key, ["metadata": ["labels": [name: "true"]]]))
     }
 
     fileprivate mutating func runPod(on node: String, ports: JSON) {

@@ -60,7 +60,7 @@ import Testing
             for _ in 0..<10 { core.step(.wake, at: .zero, into: &out) }
             core.checkInvariants()
             return out.take().compactMap { effect in
-                if case .write(_, .delete(let key, _, _, _)) = effect { key.name } else { nil }
+                if case .write(_, .delete(let key, _, _, _), _) = effect { key.name } else { nil }
             }
         }
         // Each lacks its owner, and is collected.
@@ -111,7 +111,9 @@ import Testing
         var deleted: [String] = []
         func step(_ input: ControlInput) {
             core.step(input, at: .zero, into: &out)
-            for case .write(_, .delete(let key, _, _, _)) in out.take() { deleted.append(key.name) }
+            for case .write(_, .delete(let key, _, _, _), _) in out.take() {
+                deleted.append(key.name)
+            }
         }
         step(.started)
         step(.changed([(pods[0].0, pods[0].1)]))

@@ -84,7 +84,7 @@ import Testing
 
     private static func writes(_ out: inout Outbox<ControlEffect>) -> [ObjectWrite] {
         out.take().compactMap {
-            guard case .write(_, let write) = $0 else { return nil }
+            guard case .write(_, let write, _) = $0 else { return nil }
             return write
         }
     }

@@ -29,7 +29,7 @@ import Testing
         }
         core.lead(objects, at: .zero, into: &out)
         return out.take().compactMap {
-            guard case .write(_, let write) = $0 else { return nil }
+            guard case .write(_, let write, _) = $0 else { return nil }
             return write
         }
     }

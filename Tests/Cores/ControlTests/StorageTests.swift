@@ -335,7 +335,7 @@ import Testing
         #expect(node(of: "web", harness) == "machine-3")
     }
 
-    @Test(arguments: [1, 11] as [Int64])
+    @Test(arguments: [1, 11, -5, -99_999] as [Int64])
     func `an idle volume of an earlier version is adopted once`(minutes: Int64) throws {
         var harness = ControlHarness.cluster()
         harness.user { api in
@@ -343,7 +343,9 @@ import Testing
             api.must(.create(.storageClasses, storageClass("ssd", "podmesh.io/local", rules)))
             api.must(.create(.persistentVolumeClaims, claim("data", ["storageClassName": "ssd"])))
         }
-        harness.run(for: .minutes(minutes))
+        harness.settle()
+        // That is its age by the leader's clock.
+        harness.start = harness.start + .minutes(minutes)
         let name = try #require(harness.api[key("data")]?["spec"]?["volumeName"]?.string)
         let volume = ObjectKey(.persistentVolumes, name: name)
         func isUsed(without annotation: String) -> Bool {
@@ -352,8 +354,33 @@ import Testing
             harness.settle()
             return harness.api[volume]?["metadata"]?["annotations"]?["podmesh.io/created"] != nil
         }
-        #expect(isUsed(without: "podmesh.io/tracked") == (minutes > 10))
+        #expect(isUsed(without: "podmesh.io/tracked") == (abs(minutes) > 10))
+        harness.run(for: .minutes(17))
+        #expect(isUsed(without: "other"))
         #expect(!isUsed(without: "podmesh.io/created"))
+    }
+
+    @Test(arguments: ["0.16.0", "0.17.0"] as [JSON])
+    func `a PVC that waits for its backup is placed only on a worker that can take it`(
+        version: JSON
+    ) {
+        var harness = ControlHarness.cluster(machines: 1)
+        let worker: JSON = [
+            "labels": [Node.workerLabel: "true"], "annotations": [Node.versionAnnotation: version],
+        ]
+        var held = claim("data", ["storageClassName": "ssd"])
+        held["metadata"]?["annotations"] = [
+            RestoreHold.annotation: .string(RestoreHold.unplaced.rawValue)
+        ]
+        harness.user { api in
+            let rules: JSON = ["volumeBindingMode": "WaitForFirstConsumer"]
+            api.must(.patch(ObjectKey(.nodes, name: "machine-1"), ["metadata": worker]))
+            api.must(.create(.storageClasses, storageClass("ssd", "podmesh.io/local", rules)))
+            api.must(.create(.persistentVolumeClaims, held))
+            api.must(.create(.pods, pod("web", claims: ["data"])))
+        }
+        harness.settle()
+        #expect(phase(key("data"), harness) == (version == "0.16.0" ? "Pending" : "Bound"))
     }
 
     @Test func `a volume that is kept for a claim must be enough for it`() {

@@ -87,14 +87,15 @@ struct AddOnCluster {
         }
     }
 
-    private mutating func send(
+    mutating func send(
         _ method: APIRequest.Method, _ path: String, _ query: String = "",
-        _ contentType: String = "application/json", _ body: [UInt8] = []
+        _ contentType: String = "application/json", _ body: [UInt8] = [],
+        as user: UserInfo = .system("admin")
     ) throws -> APIResponse {
         tickets += 1
         let request = APIRequest(
             method, path, query: query, contentType: contentType, body: body,
-            credential: .user(.system("admin")))
+            credential: .user(user))
         machine.give(.request(Ticket(tickets), request))
         return try #require(machine.responses[Ticket(tickets)])
     }

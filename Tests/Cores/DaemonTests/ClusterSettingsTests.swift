@@ -53,6 +53,15 @@ import Testing
         #expect(try data() == ["loadBalancer.enabled": "true"])
     }
 
+    @Test mutating func `a malformed fixed name in the ConfigMap is reported`() throws {
+        cluster.start("a", [.dnsHosts: "a.lan 192.0.2.1"])
+        try cluster.run()
+        #expect(try cluster.events() == [])
+        try cluster.patch(AddOnCluster.settings, ["data": ["dns.hosts": "192.0.2.1 a.lan"]])
+        try cluster.run()
+        #expect(try cluster.events().map { $0.contains(#""192.0.2.1" is ignored"#) } == [true])
+    }
+
     @Test mutating func `a deleted ConfigMap comes back whole, and Traefik runs on`() throws {
         let defaults = ["enabledByDefault": "addons.traefik"]
         try cluster.create(

@@ -43,10 +43,12 @@ struct OneMachine {
     private(set) var probes: [(ticket: Ticket, probe: ExtensionProbe)] = []
     /// Where requests went that others answer.
     private(set) var streams: [Ticket: StreamTarget] = [:]
+    private(set) var auditAnnotations: [Ticket: [AuditAnnotation]] = [:]
     private(set) var holdsVirtualAddress = false
     private(set) var announced: [IPv4Address] = []
     /// What it has sent to workers.
     var feed: [ServerMessage] = []
+    private(set) var workerTokens: [TokenIssue] = []
     /// Whether the disk answers at once.
     var isDiskAnswering = true
     /// Whether the runtime responds to the kubelet's first requests, with nothing in it.
@@ -95,6 +97,8 @@ struct OneMachine {
             wake(after: .milliseconds(20))
         }
         try #require(core.store.snapshot[Self.defaultNamespace] != nil)
+        // The default objects use up the controllers' turn, and a test needs a fresh one.
+        for _ in 0..<3 { wake(after: .milliseconds(1)) }
     }
 
     private static let defaultNamespace = Key(group: "", resource: "namespaces", name: "default")
@@ -168,6 +172,7 @@ struct OneMachine {
                     if isScanning { inputs.append(takeScan()) }
                 case .holdVirtualAddress(let holds): holdsVirtualAddress = holds
                 case .announceAddresses(let addresses): announced = addresses
+                case .signForWorker(_, .token(let issue)): workerTokens.append(issue)
                 case .seated(let ticket): seated.append(ticket)
                 case .endWatch(let ticket): endedWatches.insert(ticket)
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error
@@ -178,6 +183,7 @@ struct OneMachine {
                 case .renewCertificates(let reason): renewals.append(reason)
                 case .callWebhook(let number, let call): webhookCalls.append((number, call))
                 case .probeExtension(let ticket, let probe): probes.append((ticket, probe))
+                case .annotateAudit(let ticket, let all): auditAnnotations[ticket] = all
                 case .openStream(let ticket, let target): streams[ticket] = target
                 case .runtime(let ticket, let request) where isRuntimeUp:
                     inputs += Self.response(to: request).map { .kubelet(.finished(ticket, $0)) }

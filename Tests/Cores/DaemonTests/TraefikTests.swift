@@ -86,6 +86,21 @@ import Testing
         #expect(spec?["affinity"]?["podAntiAffinity"]?.object != nil)
     }
 
+    @Test(arguments: ["CriticalAddonsOnly", "node-role.kubernetes.io/control-plane", "own"])
+    mutating func `it tolerates a server's usual taints, and reports others`(key: String) throws {
+        let taint = Taint(key: key, value: "true", effect: "NoExecute")
+        try cluster.create("/api/v1/nodes", ["metadata": ["name": "n1"]])
+        for node in try cluster.get("/api/v1/nodes")?["items"]?.array ?? [] {
+            try cluster.patch(
+                "/api/v1/nodes/\(Node(node).name)", ["spec": ["taints": [taint.json]]])
+        }
+        cluster.start("a", [.traefik: "true"])
+        let isTolerated = Pod(["spec": try pod()]).tolerations.contains { $0.tolerates(taint) }
+        #expect(isTolerated == (key != "own"))
+        let isReported = try cluster.events().contains { $0.contains("own:NoExecute-") }
+        #expect(isReported == !isTolerated)
+    }
+
     @Test mutating func `the newest version wins, even if an older one starts later`() throws {
         cluster.start("a", [.traefik: "true"], version: "0.15.0", apiPort: 15)
         cluster.start("b", version: "0.9.0", apiPort: 9)

@@ -1,3 +1,4 @@
+import APIResources
 import APIServer
 import Base
 import Daemon
@@ -41,9 +42,9 @@ import Testing
         send(.held(session: 1, []))
     }
 
-    private mutating func gossip(tags: [String: String]) {
+    private mutating func gossip(tags: [String: String], at host: String = "192.0.2.9") {
         incarnation += 1
-        let address = PeerAddress(ip: "192.0.2.9", port: 7946)
+        let address = PeerAddress(ip: host, port: 7946)
         let member = GossipMember(
             name: edge, address: address, incarnation: incarnation,
             tags: tags.merging(["api": "6443", "raft": "7947", GossipMember.workerTag: "1"]) { $1 })
@@ -93,6 +94,25 @@ import Testing
 
     private func names(of resource: String) -> [String] {
         view.keys.filter { $0.resource == resource }.map(\.name).sorted()
+    }
+
+    @Test(arguments: [("192.0.2.7", true, 7), ("192.0.2.7", false, 9), ("192.0.2.8", true, 9)])
+    mutating func `it gets only an address that it claims, and at which it has responded`(
+        probed: String, isThere: Bool, host: Int
+    ) {
+        gossip(tags: [:], at: "192.0.2.7")
+        server.give(.workerProbed(edge, address: probed, isThere: isThere))
+        #expect(server.core.identities.worker(edge)?.address == "192.0.2.\(host)")
+    }
+
+    @Test(arguments: [(1, true), (300, false)] as [(Int64, Bool)])
+    mutating func `its certificates are renewed by the server's clock`(
+        days: Int64, isRejected: Bool
+    ) throws {
+        let certified = try #require(server.core.identities.records[edge]).certified
+        server.give(.wallTime(certified.issuedAt + .seconds(days * 86_400)))
+        let code = ask(.certify(.init(tlsPEM: "", gossip: [], serial: certified.serial)))
+        #expect((code == 409) == isRejected)
     }
 
     @Test mutating func `it has a Secret only while its Pod uses it, and never the CA's keys`()
@@ -204,11 +224,128 @@ import Testing
         #expect(results.count == 2)
     }
 
+    @Test(arguments: [true, false, nil])
+    mutating func `a webhook can deny its token, but not by being down`(allows: Bool?) throws {
+        let pod = try run("own", on: "edge")
+        server.request(
+            .post, "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+            body: """
+                {"metadata":{"name":"a"},"webhooks":[{"name":"a.example.com","sideEffects":"None",
+                 "admissionReviewVersions":["v1"],"clientConfig":{"url":"https://a.example.com"},
+                 "rules":[{"apiGroups":[""],"apiVersions":["v1"],"operations":["CREATE"],
+                  "resources":["serviceaccounts/token"]}]}]}
+                """)
+        let request = TokenRequest(
+            namespace: "default", serviceAccount: "default", audience: "",
+            expirationSeconds: 3_607, podName: pod.name, podUID: pod.uid)
+        _ = ask(.token(request))
+        let (number, call) = try #require(server.webhookCalls.first)
+        #expect(server.workerTokens.isEmpty && call.timeout < DaemonLimits().writeTimeout)
+        let review: JSON = [
+            "apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
+            "response": ["uid": .string(call.uid), "allowed": .bool(allows == true)],
+        ]
+        let answer: WebhookAnswer =
+            allows == nil ? .failed("timeout") : .answered(code: 200, body: review.bytes)
+        server.give(.webhookAnswered(number, uid: call.uid, answer))
+        poll()
+        #expect(
+            [server.workerTokens.count, results.count] == (allows == false ? [0, 1] : [1, 0]))
+    }
+
     @Test mutating func `a flood is throttled, and served again later`() {
         let codes = (0..<DaemonLimits().workerBurst + 10).map { _ in ask(.barrier) }
         #expect(codes.first == 200 && codes.last == 429)
         server.wake(after: .milliseconds(100))
         #expect(ask(.barrier) == 200)
+    }
+
+    private func event(_ name: String, bytes: Int = 15_000, host: JSON = "edge") -> JSON {
+        [
+            "metadata": ["name": .string(name), "namespace": "default"], "source": ["host": host],
+            "involvedObject": ["kind": "Node", "name": "edge"],
+            "message": .string(String(repeating: "x", count: bytes)),
+        ]
+    }
+
+    @Test mutating func `its Events end at a quota, which no new session renews`() {
+        createNode()
+        let codes = (0..<600).map { ask(.write(.create(.events, event("e\($0)")))) }
+        #expect(codes[500] == 200 && codes.last == 403)
+        let stored = server.core.store.snapshot.documents(.events)
+        #expect(stored.map(\.bytes.count).reduce(0, +) < WorkerQuota.bytesMax + 50_000)
+        #expect(stored.contains { $0.object?["reason"] == "WorkerQuotaExceeded" })
+        requests = 0
+        send(.hello(session: 1))
+        send(.held(session: 1, []))
+        #expect(ask(.write(.create(.events, event("late")))) == 403)
+        let first = ObjectKey(.events, namespace: "default", name: "e0")
+        #expect(ask(.write(.patch(first, ["reason": "Longer"]))) == 403)
+        for name in ["e0", "e1"] { server.request(.delete, "\(base)/events/\(name)") }
+        #expect(ask(.write(.create(.events, event("late")))) == 200)
+    }
+
+    @Test mutating func `no Event of its own escapes the quota`() {
+        server.request(.post, "\(base)/events", body: event("foreign", host: "core").text)
+        #expect(ask(.write(.create(.events, event("own")))) == 200)
+        let own = ObjectKey(.events, namespace: "default", name: "own")
+        let writes: [ObjectWrite] = [
+            .create(.events, event("large", bytes: 20_000)),
+            .create(.events, event("posed", host: "core")), .update(.events, event("foreign")),
+            .patch(own, ["source": ["host": "core"]]),
+            .patch(own, ["metadata": ["finalizers": ["example.com/stay"]]]),
+        ]
+        #expect(writes.map { ask(.write($0)) } == [403, 403, 403, 403, 403])
+        #expect(ask(.write(.patch(own, ["count": 2]))) == 200)
+    }
+
+    @Test(arguments: [true, false])
+    mutating func `large Pods end at a quota, and ordinary statuses go on`(isMirror: Bool) throws {
+        createNode()
+        let node = try #require(server.core.store.snapshot[ObjectKey(.nodes, name: "edge")]?.object)
+        let owner: JSON = [
+            "apiVersion": "v1", "kind": "Node", "name": "edge", "controller": true,
+            "uid": .string(Node(node).uid),
+        ]
+        let text = JSON.string(String(repeating: "x", count: 1_000_000))
+        func status(_ pod: Pod, _ message: JSON) -> ObjectWrite {
+            .patch(pod.key, ["status": ["message": message]], subresource: "status")
+        }
+        var codes: [Int] = []
+        for number in 0..<10 {
+            let metadata: JSON = [
+                "name": .string("p\(number)-edge"), "namespace": "default",
+                "ownerReferences": [owner], "annotations": ["kubernetes.io/config.mirror": "1"],
+            ]
+            let spec: JSON = [
+                "nodeName": "edge", "containers": [["name": "c", "image": "i", "args": [text]]],
+            ]
+            let write: ObjectWrite =
+                isMirror
+                ? .create(.pods, ["metadata": metadata, "spec": spec])
+                : status(try run("p\(number)", on: "edge"), text)
+            codes.append(ask(.write(write)))
+        }
+        #expect(codes == Array(repeating: 200, count: 9) + [403])
+        let plain = try run("plain", on: "edge")
+        #expect(ask(.write(status(plain, "short"))) == 200)
+    }
+
+    @Test mutating func `the status of a PVC cannot be large`() throws {
+        server.request(
+            .post, "\(base)/persistentvolumeclaims",
+            body: """
+                {"metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],
+                 "resources":{"requests":{"storage":"1Mi"}}}}
+                """)
+        _ = try run("mine", on: "edge", #""persistentVolumeClaim":{"claimName":"data"}"#)
+        let key = ObjectKey(.persistentVolumeClaims, namespace: "default", name: "data")
+        for (bytes, code) in [(100, 200), (20_000, 403)] {
+            let text = JSON.string(String(repeating: "x", count: bytes))
+            let condition: JSON = ["type": "NodeResizeError", "status": "True", "message": text]
+            let patch: JSON = ["status": ["conditions": [condition]]]
+            #expect(ask(.write(.patch(key, patch, subresource: "status"))) == code)
+        }
     }
 
     @Test mutating func `its tags get it neither a vote nor the virtual address`() {

@@ -23,6 +23,9 @@ import Testing
 
     @Test func `a daemon that does not run is missed in the system's words`() async throws {
         let client = AdministrationClient(configuration: configuration)
+        let stranger = await #expect(throws: ShellError.self) { try await client.get("/") }
+        #expect(stranger?.description.hasSuffix("run the command on a node") == true)
+        _ = try ClusterCreation(configuration: configuration).create(at: now)
         let error = try await #require(throws: ShellError.self) { try await client.get("/") }
         #expect(
             error.description == "connect to the daemon at \(folder.path)/podmesh.sock: No such "

@@ -19,5 +19,6 @@ import Testing
         let document = try #require(documents?.first { $0.name == ClusterSettings.key.name })
         let settings = ClusterSettings(try JSON(parsing: document.text))
         #expect(settings.isLoadBalancerEnabled && settings.isTraefikEnabled == hasTraefik)
+        #expect(settings.isEnabled(.traefikCRDs))
     }
 }

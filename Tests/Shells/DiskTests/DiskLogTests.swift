@@ -145,7 +145,6 @@ import Testing
             #expect(
                 error.description.contains(
                     "\(folder.path)/\(segment) is corrupt at byte \(start):"))
-            #expect(error.description.contains("and join again"))
             #expect(try folder.read(segment) == damaged, "damage is kept for inspection")
         }
     }

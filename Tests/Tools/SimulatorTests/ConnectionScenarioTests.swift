@@ -72,7 +72,11 @@ import Testing
         let web = try resets(cluster, of: "web", on: victim)
         #expect(are(web.clients, in: 2.7...3.5) && are(web.servers, in: 4.7...7), "\(web)")
         let db = try resets(cluster, of: "db", on: victim)
-        #expect(are(db.clients + db.servers, in: 4.7...7), "\(db)")
+        if shape.servers == 1 {
+            #expect(Set(db.clients + db.servers) == [nil], "with one voter, it waits")
+        } else {
+            #expect(are(db.clients + db.servers, in: 4.7...7), "\(db)")
+        }
         let bare = try resets(cluster, of: "bare", on: victim)
         #expect(Set(bare.clients + bare.servers) == [nil])
         if isPowerCut { cluster.world.boot(victim) } else { cluster.world.heal(victim) }

@@ -119,7 +119,8 @@ import Testing
         #expect(cluster.isAtFullStrength && cluster.world.liveContainers(on: Self.third) == 0)
     }
 
-    @Test(arguments: 760..<764 as Range<UInt64>)
+    /// Each seed has a round in which the Pod is movable long before the partition.
+    @Test(arguments: [761, 762, 763, 765] as [UInt64])
     func `no Pod runs twice while labels change around partitions`(seed: UInt64) throws {
         let cluster = try #require(SimulatedCluster.formed(seed: seed))
         var random = Random(seed: seed)

@@ -13,6 +13,13 @@ import Testing
         #expect(seen == Set(StorageSimulation.Event.allCases))
     }
 
+    @Test func `so it does with ReadWriteMany volumes`() {
+        for seed: UInt64 in 1...15 {
+            var simulation = StorageSimulation(seed: seed, isSharing: true)
+            #expect(simulation.run() == nil, "podmesh simulate --storage --seed \(seed) --trace")
+        }
+    }
+
     @Test func `an event's commands wait for the end of a partition`() {
         var simulation = StorageSimulation(seed: 1_798_662_757)
         #expect(simulation.run() == nil)

@@ -71,6 +71,8 @@ package enum BootstrapController: Controller {
             (.flowSchemas, DefaultFlows.schemas), (.apiServices, DefaultAPIServices.all),
             (.priorityClasses, DefaultClasses.priorities),
             (.serviceCIDRs, [DefaultClasses.serviceNetwork(context.configuration.serviceCIDR)]),
+            (.clusterRoles, DefaultRoles.controllerRoles),
+            (.clusterRoleBindings, DefaultRoles.controllerBindings),
         ] {
             for document in documents {
                 let metadata = ObjectMeta(document["metadata"] ?? [:])

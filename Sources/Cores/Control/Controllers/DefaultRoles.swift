@@ -248,11 +248,11 @@ enum DefaultRoles {
         ["apiGroup": .string(group), "kind": "User", "name": .string(user)]
     }
 
-    private static func subject(account: String) -> JSON {
+    static func subject(account: String) -> JSON {
         ["kind": "ServiceAccount", "name": .string(account), "namespace": "kube-system"]
     }
 
-    private static func binding(_ name: String, to subjects: [JSON]) -> JSON {
+    static func binding(_ name: String, to subjects: [JSON]) -> JSON {
         [
             "apiVersion": .string("\(group)/v1"), "kind": "ClusterRoleBinding",
             "metadata": metadata(name),

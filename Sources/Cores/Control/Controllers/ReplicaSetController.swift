@@ -72,7 +72,7 @@ private struct Replicas {
                 } else {
                     let unreplaced = replicas.compactMap { $0.unreplaced(in: state, &result) }
                     missing += Int64(unreplaced.count)
-                    var originals: [PodOrigin] = unreplaced.map { PodOrigin(after: $0.pod) }
+                    var originals: [PodOrigin] = unreplaced.map { state.origin(after: $0) }
                     let pods: [PodRecord] = members.filter { !$0.isFinished }
                     if missing == 0, pods.count == replicas.count,
                         let origin = Respread.next(of: set, pods, in: state, context, &result)

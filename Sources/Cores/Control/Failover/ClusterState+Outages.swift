@@ -38,7 +38,7 @@ extension ClusterState {
     /// the Node has not failed, or is back.
     func reprieve(of pod: PodRecord, _ context: ControlContext) -> Span? {
         outage(of: pod).flatMap { age(of: $0.taint, on: $0.node, context) }
-            .map { context.configuration.replacedEvictionDelay - $0 }
+            .map { evictionDelay(onNode: pod.nodeName, context) - $0 }
     }
 
     /// How long the Node has had a NoExecute taint; nil for `unreachable` on a node that is back
@@ -53,7 +53,14 @@ extension ClusterState {
         guard taint.key == WellKnownTaint.unreachable else {
             return max(.zero, context.wall - added)
         }
-        return isMachineAlive(node.name) ? nil : age(of: added, onMachine: node.name, context)
+        guard !isMachineAlive(node.name) else { return nil }
+        let mass: MassFailure = failover.massFailure
+        let isOnlyVoter: Bool = failover.soleVoter != nil
+        guard
+            !mass.stopsEvictions(from: node.name, nodeCount: nodes.count, isOnlyVoter: isOnlyVoter)
+        else { return .zero }
+        let age: Span = age(of: added, onMachine: node.name, context)
+        return mass.confirmations[node.name].map { min(age, context.now - $0) } ?? age
     }
 
     /// How much longer a Pod on a Node that has returned may take to become Ready again.

@@ -5,6 +5,7 @@ extension ClusterState {
     func waitingEvent(for pod: PodRecord, component: String) -> EventDraft? {
         guard isActive(pod), !pod.belongsToNode,
             let obstacle = FailoverClass(of: pod, in: self).obstacle(in: self)
+                ?? ([.pinned, .pending].contains(pod.mobility) ? .unconfirmed : nil)
         else { return nil }
         let message: String =
             "Waiting for node \(pod.nodeName ?? "") to return: \(obstacle.reason). For a faster "

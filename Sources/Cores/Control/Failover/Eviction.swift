@@ -23,7 +23,7 @@ struct Eviction {
         let isGraceful = kind == .graceful
         if isGraceful || state.isHeld(pod) { mark(context, &result) }
         result.move(
-            pod, as: kind == .fenced ? PodOrigin(after: pod.pod) : nil,
+            pod, as: kind == .fenced ? state.origin(after: pod) : nil,
             gracePeriodSeconds: isGraceful ? nil : 0,
             why: isGraceful
                 ? "it does not tolerate a taint of its Node" : "its node is unreachable")
@@ -115,7 +115,8 @@ extension Eviction {
     ) -> Span? {
         if state.hasDefaultToleration(pod, of: taint) {
             return pod.isBeingDeleted && FailoverClass(of: pod, in: state).mayRunTwice
-                ? context.configuration.replacedEvictionDelay : .seconds(Toleration.defaultSeconds)
+                ? state.evictionDelay(onNode: pod.nodeName, context)
+                : .seconds(Toleration.defaultSeconds)
         }
         // Of several that match the first decides (`GetMatchingTolerations`).
         if let match = pod.pod.tolerations.first(where: { $0.tolerates(taint) }) {

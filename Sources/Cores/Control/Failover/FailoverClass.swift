@@ -69,6 +69,7 @@ package struct FailoverClass {
     /// Why the Pod waits for its node; nil if it moves. Unlike ``policy``, this looks at the Nodes.
     package func obstacle(in state: ClusterState) -> FailoverObstacle? {
         tie ?? Pinning(of: pod, in: state).obstacle
+            ?? (policy == .fence && state.lacksVotersToFence(pod) ? .oneVoter : nil)
     }
 
     /// Whether the Pod gets a ``Mobility``.

@@ -55,6 +55,9 @@ package struct FailoverForecast {
             configuration: configuration, now: .zero, wall: WallTime(seconds: 0))
         state = ClusterState(isTolerationConfigured: configuration.defaultTolerationSeconds != nil)
         for (key, object) in objects { _ = state.apply(key, object) }
+        if voters.count == 1 {
+            state.failover.soleVoter = SoleVoter(name: voters[0], isStopping: false)
+        }
         for name in nodes + voters {
             _ = state.setMachine(name, alive.contains(name) ? .alive : .failed, since: .zero)
         }
@@ -108,10 +111,7 @@ package struct FailoverForecast {
 
     /// Nothing moves, and the other nodes lose their leases.
     private func loseQuorum(_ pods: [PodRecord]) -> [ObjectKey: Row] {
-        let fenced: [PodRecord] = state.failover.classified.compactMap(state.pod).filter {
-            state.isActive($0) && $0.nodeName.map(state.isMachineAlive) == true
-                && $0.pod.fencedAfter != nil
-        }
+        let fenced: [PodRecord] = state.fencedPods
         var rows: [ObjectKey: Row] = [:]
         for pod in pods + fenced {
             rows[pod.key] = row(of: pod)

@@ -11,6 +11,8 @@ struct FailoverIndex: Sendable {
     /// By their controller's UID, the Pods that this leader has deleted to move them and that have
     /// no successor yet. After a change of leader, successors are created like any other Pod.
     private(set) var origins: [String: [PodOrigin]] = [:]
+    var soleVoter: SoleVoter?
+    var massFailure: MassFailure = MassFailure()
 
     private static let originsMax: Int = 1_024
 

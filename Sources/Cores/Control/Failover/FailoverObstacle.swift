@@ -99,7 +99,10 @@ package struct FailoverObstacle: Sendable, Equatable {
         return Self(.image, "\(node.name) does not have the image \(image.name)", fix: fix)
     }
 
+    static let oneVoter: Self = Self(
+        .quorum, "the cluster has one voter, whose failure would stop a fenced Pod",
+        fix: "run three servers; or, to accept that, \(optIn)")
     static let quorum: Self = Self(
         .quorum, "the cluster would have no quorum",
-        fix: "run at least three nodes, and bring back the voters that are down")
+        fix: "run at least three servers, and bring back the voters that are down")
 }

@@ -33,6 +33,8 @@ package enum MobilityController: Controller {
                 return []
             }
             return Array(state.failover.classified)
+        case .configMaps where change.key == ClusterSettings.key:
+            return state.failover.classified.sorted()
         case .csiNodes:
             func drivers(_ record: ObjectRecord?) -> [String] {
                 CSINode(record?.json ?? [:]).drivers.map(\.name)
@@ -65,7 +67,9 @@ package enum MobilityController: Controller {
         }
         guard failover.needsMobility else { return result }
         if Pinning.dependsOnOtherPods(pod) { result.requeue(after: recheckPeriod) }
-        let obstacle: String? = failover.obstacle(in: state)?.reason
+        let obstacle: String? =
+            failover.obstacle(in: state)?.reason
+            ?? (state.isPinnedForRestart(pod) ? "the only voter has announced a restart" : nil)
         let wanted: Mobility =
             switch pod.mobility {
             case _ where obstacle != nil: .pinned
@@ -73,7 +77,8 @@ package enum MobilityController: Controller {
             case .movable: .movable
             case nil: pod.pod.isOfStatefulSet ? .movable : .pending
             }
-        guard wanted != pod.mobility else { return result }
+        let isOutdated: Bool = obstacle.map { !pod.pod.isPinned(because: $0) } ?? false
+        guard wanted != pod.mobility || isOutdated else { return result }
         result.propose(
             wanted.write(on: pod.pod, obstacle: obstacle ?? "", at: context.wall.rfc3339),
             why: obstacle ?? "it can run on another node")

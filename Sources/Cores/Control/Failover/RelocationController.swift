@@ -38,7 +38,7 @@ package enum RelocationController: Controller {
         var result: Reconciliation = Reconciliation()
         if pod.failover.hasEndedByShutdown {
             result.move(
-                pod, as: state.isOnNodeShuttingDown(pod) ? PodOrigin(after: pod.pod) : nil,
+                pod, as: state.isOnNodeShuttingDown(pod) ? state.origin(after: pod) : nil,
                 why: "its node was shut down")
         }
         guard !pod.isReady, !pod.isFinished, var origin = pod.failover.origin, origin.node != node,

@@ -58,7 +58,7 @@ enum Respread {
             guard let best = pinning.best(of: open + [home]), best.name != home.name else {
                 continue
             }
-            var origin: PodOrigin = PodOrigin(after: pod.pod)
+            var origin: PodOrigin = state.origin(after: pod)
             (origin.node, origin.target) = (best.name, best.name)
             return origin
         }

@@ -87,7 +87,7 @@ package enum WarmImageController: Controller {
             return listed
         }
         guard !images.isEmpty else { return [:] }
-        let references: [String] = images.map(\.reference)
+        let references: [String] = images.flatMap(\.names)
         let replicas: [String: Int] = state.replicaCounts[pod.controllerUID ?? ""] ?? [:]
         let pinning: Pinning = Pinning(of: pod, in: state)
         func isEligible(_ node: NodeRecord) -> Bool {
@@ -132,12 +132,16 @@ package enum WarmImageController: Controller {
         guard let home = pod.nodeName.flatMap(state.node(named:)) else { return nil }
         let unlisted: Int64? = home.isImageListFull ? home.images.values.min() : nil
         var images: [WarmImage] = []
-        for reference in Set(pod.pod.images.filter(\.isPullable).map(\.reference)).sorted() {
-            guard let size = home.images[reference] ?? unlisted else { return nil }
-            images.append(
-                WarmImage(
-                    reference: reference, sizeBytes: size, namespace: pod.key.namespace,
-                    pullSecrets: pod.pod.pullSecrets))
+        let isTrusted: Bool = state.origin(after: pod).isTrusted
+        for used in pod.pod.images.filter(\.isPullable).sorted(by: { $0.reference < $1.reference })
+        {
+            guard let size = home.images[used.reference] ?? unlisted else { return nil }
+            // A worker must not choose what other nodes pull.
+            var image: WarmImage = WarmImage(
+                reference: isTrusted ? used.reference : ImageReference.listed(used.name),
+                sizeBytes: size, namespace: pod.key.namespace, pullSecrets: pod.pod.pullSecrets)
+            if image.reference != used.reference { image.reportedID = used.reference }
+            if !images.contains(image) { images.append(image) }
         }
         return images
     }

@@ -93,20 +93,29 @@ enum LoadBalancerController: Controller {
         guard let pool = settings.pool else {
             let message: String =
                 "loadBalancer.addresses in the ConfigMap kube-system/podmesh-settings is "
-                + "malformed; set it in a node's configuration and restart that daemon"
+                + "malformed; set it in a server's configuration and restart that daemon"
             return ours.map {
                 LoadBalancerPlacement(addresses: $0.addresses, problem: ("InvalidPool", message))
             }
         }
         let nodes: [Node] = state.records(.nodes).map { Node($0.json) }
+        func explained(_ placement: LoadBalancerPlacement, _ service: ExposedService)
+            -> LoadBalancerPlacement
+        {
+            guard placement.problem == nil,
+                let message = NodeEligibility.problem(of: service, among: nodes, in: state)
+            else { return placement }
+            return LoadBalancerPlacement(
+                addresses: placement.addresses, problem: (NodeEligibility.reason, message))
+        }
         guard pool.isEmpty else {
             var allocator: PoolAllocator = PoolAllocator(
                 pool: pool, services: services, nodes: nodes)
-            return ours.map { allocator.place($0) }
+            return ours.map { explained(allocator.place($0), $0) }
         }
         var allocator: NodePortAllocator = NodePortAllocator(
             services: services, nodes: nodes, settings, in: state)
-        return ours.map { allocator.place($0) }
+        return ours.map { explained(allocator.place($0), $0) }
     }
 
     private static func write(
@@ -124,8 +133,10 @@ enum LoadBalancerController: Controller {
             placement.problem ?? (isServed ? ("Serving", "") : ("NoNodes", idle))
         var status: JSON = record.status
         var conditions: ConditionList = ConditionList(status["conditions"], now: context.wall)
+        // An address of the pool stays assigned while no node may announce it.
+        let isReady: Bool = isServed && reason != NodeEligibility.reason
         conditions.set(
-            ExposedService.conditionType, isServed ? "True" : "False", reason: reason,
+            ExposedService.conditionType, isReady ? "True" : "False", reason: reason,
             message: message, renewing: conditions[ExposedService.conditionType]?.message != message
         )
         status["conditions"] = conditions.json
@@ -162,7 +173,7 @@ enum LoadBalancerController: Controller {
             event(
                 about: service, isWarning: false, "LoadBalancerDisabled",
                 "no controller has assigned an address; to use the built-in one, set "
-                    + "loadBalancer.enabled in a node's configuration and restart its daemon"))
+                    + "loadBalancer.enabled in a server's configuration and restart its daemon"))
     }
 
     private static func event(

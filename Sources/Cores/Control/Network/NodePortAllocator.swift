@@ -15,6 +15,7 @@ struct NodePortAllocator {
 
     private let state: ClusterState
     private let hosts: [Host]
+    private let excluded: [Node]
     private let usesAllAddresses: Bool
     /// Who has a port on all nodes, in words.
     private var owners: [TransportPort: String] = [:]
@@ -26,6 +27,7 @@ struct NodePortAllocator {
     ) {
         usesAllAddresses = settings.isEnabled(.allNodeAddresses)
         self.state = state
+        excluded = nodes.filter(\.isExcludedFromLoadBalancers)
         hosts = nodes.compactMap { node in
             guard node.isReady, !node.isExcludedFromLoadBalancers,
                 let listening = node.listeningPorts,
@@ -59,10 +61,15 @@ struct NodePortAllocator {
         }
         var placement: LoadBalancerPlacement = LoadBalancerPlacement(addresses: free.sorted())
         if let requested = service.requestedAddress, free.map(\.description) != [requested] {
+            let cause: String =
+                excluded.first { $0.internalAddress == requested }.map {
+                    "its node serves no load balancers; \(NodeEligibility.remedy(for: $0))"
+                }
+                ?? "it is no Ready node's address; add it to loadBalancer.addresses in the "
+                + "configuration"
             placement.problem = (
                 "AddressUnavailable",
-                "\(service.requestOrigin) \(requested) is ignored, because it is no Ready node's "
-                    + "address; add it to loadBalancer.addresses in the configuration"
+                "\(service.requestOrigin) \(requested) is ignored, because \(cause)"
             )
         }
         return placement
@@ -71,13 +78,8 @@ struct NodePortAllocator {
     private func hosts(for service: ExposedService) -> [Host] {
         let requested: [Host] = hosts.filter { $0.address.description == service.requestedAddress }
         let candidates: [Host] = requested.isEmpty ? hosts : requested
-        guard service.keepsExternalTraffic, let selector = state.record(service.key)?.selector,
-            !selector.isEmpty
-        else { return candidates }
-        let nodes: Set<String?> = Set(
-            state.pods(withLabels: selector, inNamespace: service.namespace)
-                .filter { $0.isReady && !$0.isFinished }.map(\.nodeName))
-        return candidates.filter { nodes.contains($0.name) }
+        let nodes: Set<String?>? = NodeEligibility.localNodes(of: service, in: state)
+        return candidates.filter { nodes?.contains($0.name) ?? true }
     }
 
     private func conflict(of service: ExposedService, on host: Host) -> String? {

@@ -35,7 +35,9 @@ struct DriverRules {
 
     func refusal(of node: NodeRecord) -> String? {
         if let driver = missingDriver(on: node) {
-            return "\(driver) CSI driver is not installed on the node"
+            return state.isWithheld(driver: driver, from: node.name)
+                ? "node(s) were workers, which cannot mount replicated volumes"
+                : "\(driver) CSI driver is not installed on the node"
         }
         let isFull: Bool = volumes.contains { driver, names in
             guard !names.isEmpty,

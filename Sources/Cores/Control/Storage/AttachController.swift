@@ -59,7 +59,13 @@ package enum AttachController: Controller {
         var holders: Set<String> = Set(attachments.keys)
         for user in users {
             guard let node = user.pod.nodeName else { continue }
-            if let attachment = attachments[node] {
+            if state.isWithheld(driver: first.source.driver, from: node) {
+                // An attachment would keep the volume from the Pods that can mount it.
+                let error: String =
+                    "\(node) is a worker, and only servers mount replicated volumes; change the "
+                    + "Pod's nodeName"
+                result.events.append(attachFailure(error, for: user))
+            } else if let attachment = attachments[node] {
                 result.events += progress(of: attachment, for: user)
             } else if holders.contains(node) {
                 continue

@@ -70,4 +70,11 @@ extension ClusterState {
         record(ObjectKey(.csiNodes, name: node))
             .flatMap { CSINode($0.json).drivers.first { $0.name == name } }
     }
+
+    /// Whether the node lacks the driver for good, since a worker gets no key of Ceph (decision
+    /// 61). The label alone does not tell, as an administrator can put it on a server.
+    func isWithheld(driver: String, from name: String) -> Bool {
+        driver == "rbd.podmesh.io" && node(named: name)?.isWorker == true
+            && csiDriver(named: driver, on: name) == nil
+    }
 }

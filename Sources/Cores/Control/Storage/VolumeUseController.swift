@@ -36,19 +36,24 @@ package enum VolumeUseController: Controller {
     }
 
     /// A volume from before version 0.17 was provisioned for a Pod that had been scheduled. So it
-    /// counts as used, unless that Pod may still be starting.
+    /// counts as used, once that Pod has had time to start. Its age counts either way, since the
+    /// leader's clock may be behind.
     private static func adopt(_ key: ObjectKey, in state: ClusterState, at now: WallTime)
         -> Reconciliation
     {
         guard let volume = state.record(key), LocalProvisioner.node(of: volume.json) != nil,
             volume.metadata.annotations[LocalProvisioner.trackedAnnotation] == nil
         else { return .nothing }
+        var result: Reconciliation = Reconciliation()
+        guard max(now - volume.createdAt, volume.createdAt - now) > .minutes(10) else {
+            result.requeue(after: .minutes(1))
+            return result
+        }
         var marks: JSON = [LocalProvisioner.trackedAnnotation: "true"]
         let claim: ClaimRecord? = VolumeRecord(volume).claim.flatMap(state.claim)
-        if now - volume.createdAt > .minutes(10), claim?.record.metadata.controller?.kind != "Pod" {
+        if claim?.record.metadata.controller?.kind != "Pod" {
             marks[LocalProvisioner.createdAnnotation] = "true"
         }
-        var result: Reconciliation = Reconciliation()
         result.propose(
             .patch(key, ["metadata": ["uid": .string(volume.uid), "annotations": marks]]),
             why: "an earlier version has provisioned it")

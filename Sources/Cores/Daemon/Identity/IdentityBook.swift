@@ -103,6 +103,7 @@ package struct IdentityBook: Sendable {
             var decision = try admit(name, certified, [], [:], view, as: profile)
             decision.preconditions.append(token)
             return decision
+        case .moveWorker(let name, let address): return try move(name, to: address)
         case .ofWorker(let call, let request, _):
             guard worker(call.worker) != nil else { throw Self.removedSelf }
             var view: IdentityView = view
@@ -111,7 +112,7 @@ package struct IdentityBook: Sendable {
         case .renew(let certified): return try renew(certified, view)
         case .remove(view.local, _):
             throw StatusError(
-                .forbidden, "a node cannot remove itself; run the command on another node")
+                .forbidden, "a node cannot remove itself; run the command on another server")
         case .remove(let name, let evenIfAlive): return try remove(name, evenIfAlive, view)
         case .leave: return try remove(view.local, true, view)
         case .rotate(let authority, let keepOld): return try rotate(authority, keepOld, view)
@@ -133,8 +134,8 @@ package struct IdentityBook: Sendable {
             return StatusError(
                 .conflict,
                 "\"\(name)\" is an unreachable member of the cluster and was not removed; if its"
-                    + " data directory is lost, run \"podmesh members remove \(name)\" on another"
-                    + " node, create a new token there, and join again")
+                    + " data directory is lost, run \"podmesh members remove \(name)\" on a server,"
+                    + " and join with a new token: \(TokenAdvice.text(for: record.worker))")
         }
         if view.voters.contains(name), isRemoved(name) {
             return StatusError(
@@ -239,6 +240,12 @@ package struct IdentityBook: Sendable {
     ) throws(StatusError) {
         guard view.voters.contains(name) else { return }
         let remaining = view.voters.filter { $0 != name }
+        guard !remaining.isEmpty else {
+            throw StatusError(
+                .conflict,
+                "removing \"\(name)\" would lose quorum: it is the only voter, so its cluster "
+                    + "would end; join more servers first")
+        }
         let healthy = remaining.filter(view.live.contains)
         guard healthy.count >= remaining.count / 2 + 1 else {
             let away = remaining.filter { !view.live.contains($0) }.map(\.text)
@@ -247,7 +254,7 @@ package struct IdentityBook: Sendable {
                 "removing \"\(name)\" would lose quorum: only \(healthy.count) of the"
                     + " \(remaining.count) remaining voters would be alive"
                     + (away.isEmpty ? "" : " (\(away.joined(separator: ", ")) unreachable)")
-                    + "; bring voters back or join more nodes first")
+                    + "; bring voters back or join more servers first")
         }
     }
 

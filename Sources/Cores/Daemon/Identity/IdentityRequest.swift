@@ -11,6 +11,8 @@ package enum IdentityRequest: Sendable, Equatable {
         MachineName, MachineRecord.Certified, vaultKey: [UInt8], boxes: [String: [UInt8]],
         token: Precondition)
     case admitWorker(MachineName, MachineRecord.Certified, WorkerProfile, token: Precondition)
+    /// A worker has responded at another address than its recorded one.
+    case moveWorker(MachineName, address: String)
     /// What a worker asks for itself, and is responded if it succeeds.
     indirect case ofWorker(WorkerCall, IdentityRequest, WorkerResponse = .done)
     /// This machine has new certificates.
@@ -28,6 +30,15 @@ package enum IdentityRequest: Sendable, Equatable {
     case acknowledge(UInt64)
     /// The leader takes the next step of a change that is under way, if it is due.
     case advance
+
+    /// The worker that gets an address.
+    var placement: (name: MachineName, address: String)? {
+        switch self {
+        case .admitWorker(let name, _, let profile, _): (name, profile.address)
+        case .moveWorker(let name, let address): (name, address)
+        default: nil
+        }
+    }
 
     /// The node to admit, and what must hold of its token.
     var newcomer: (name: MachineName, token: Precondition)? {

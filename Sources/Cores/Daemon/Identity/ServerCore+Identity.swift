@@ -28,9 +28,7 @@ extension ServerCore {
     }
 
     private static let lostToken = StatusError(
-        .unauthorized,
-        "the join token has been deleted or changed; create a new one with \"podmesh token create\""
-    )
+        .unauthorized, "the join token has been deleted or changed; \(TokenAdvice.text())")
 
     /// The transaction of a request, on the state of now; nil when it is answered already.
     mutating func decide(
@@ -48,8 +46,24 @@ extension ServerCore {
             if case .admitWorker(let name, _, let profile, _) = request {
                 try checkWorker(name, profile)
             }
-            let decision = try node.identities.decide(
+            if case .moveWorker(let name, let address) = request {
+                try checkMove(of: name, to: address)
+            }
+            var decision = try node.identities.decide(
                 request, request == .advance ? rotationView : identityView)
+            // A restore keeps the Nodes, and prints a line that joins servers.
+            if let name = request.newcomer?.name, request.placement == nil,
+                node.object(ObjectKey(.nodes, name: name.text)).map(Node.init)?.isWorker == true
+            {
+                throw StatusError(
+                    .conflict,
+                    "\"\(name)\" was a worker, and this token would make it a server; "
+                        + "\(TokenAdvice.text(for: WorkerProfile())). To change its role, first "
+                        + "run \"kubectl delete node \(name)\"")
+            }
+            if let (name, address) = request.placement {
+                decision.readdressNode(of: name, to: address, in: node.store.snapshot)
+            }
             guard decision.operations.isEmpty else { return decision }
             finishIdentity(number, nil, at: now, into: &out)
         } catch {
@@ -65,6 +79,9 @@ extension ServerCore {
         if case .identity(_, .ofWorker(let call, _, let response)) = node.pending[number]?.origin {
             feeds.respond(to: call, error.map { .failure($0) } ?? .success(response))
         }
+        if let error, case .identity(_, .moveWorker(let name, _)) = node.pending[number]?.origin {
+            warnOfMove(of: name, error.message, at: now)
+        }
         node.endWait(number, error, at: now, into: &out)
     }
 
@@ -79,6 +96,7 @@ extension ServerCore {
     mutating func admitWorkers(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         let workers: Set<MachineName> = Set(node.identities.workers)
         withFeeds(at: now, into: &out) { $0.admit(workers, $1.snapshot, into: &$2) }
+        reviewWorkerAddresses(at: now)
     }
 
     mutating func wakeRotation(at now: Instant, into out: inout Outbox<DaemonEffect>) {

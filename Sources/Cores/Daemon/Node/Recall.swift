@@ -27,6 +27,11 @@ package struct Recall: Sendable {
 
     package mutating func schedule(at instant: Instant) { dueAt = instant }
 
+    var isScheduled: Bool { dueAt != nil }
+
+    /// Pods are running, and need DNS and restarts sooner than a quorum forms after a power cut.
+    mutating func hurry(at now: Instant) { dueAt = dueAt.map { min($0, now + .seconds(2)) } }
+
     /// - Parameter isCatchingUp: then the wait is about to end anyway.
     package mutating func isDue(isCatchingUp: Bool, at now: Instant) -> Bool {
         guard let due = dueAt, due <= now else { return false }

@@ -42,6 +42,7 @@ extension ServerCore {
             onRoleChanged(at: now, into: &out)
         case .membershipChanged(let changed):
             node.stepGossip(.keep(changed.members), at: now)
+            tellSoleVoter(at: now)
             membership.lookAgain(at: now)
         case .saveSnapshot(let metadata): out.append(.saveSnapshot(metadata, node.store))
         case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
@@ -123,7 +124,7 @@ extension ServerCore {
         into out: inout Outbox<DaemonEffect>
     ) {
         guard !changes.isEmpty else { return }
-        feeds.onChanges(changes, node.store.snapshot)
+        for account in feeds.onChanges(changes, node.store.snapshot) { warn(of: account, at: now) }
         onIdentityChanges(changes, at: now, into: &out)
         var objects: [(ObjectKey, StoredObject?)] = []
         // Several objects may make one row; the last version holds what all of them say.

@@ -23,11 +23,14 @@ package struct ServerCore: NodeRole {
     var virtualAddress: VirtualAddress = VirtualAddress()
     /// Something changed that the virtual address depends on.
     var isAddressStale: Bool = false
+    /// When the only voter leaves, having given the other nodes time to stop fencing.
+    private var goodbyeAt: Instant?
 
     var watches: WatchTable = WatchTable()
     var seats: SeatQueue = SeatQueue()
     var scans: ScanQueue
     var feeds: FeedServer
+    var search: WorkerSearch = WorkerSearch()
 
     var leadership: Leadership = Leadership()
     var control: ControlCore
@@ -72,6 +75,10 @@ package struct ServerCore: NodeRole {
     }
 
     mutating func sayGoodbye(at now: Instant) {
+        if raft.isOnlyVoter, !control.state.fencedPods.isEmpty {
+            goodbyeAt = now + .seconds(2)
+            return tellSoleVoter(at: now)
+        }
         stepRaft(.transferLeadership(to: nil), at: now)
         node.stepGossip(.leave, at: now)
     }
@@ -110,6 +117,8 @@ package struct ServerCore: NodeRole {
         case .feed(_, false, _): out.append(.mark("frame of a server rejected"))
         case .signedForWorker(let call, let result, let certified):
             onSigned(for: call, result, certified, at: now, into: &out)
+        case .workerProbed(let name, let address, let isThere):
+            onWorkerProbed(name, address: address, isThere: isThere, at: now, into: &out)
         case .raft(let from, let message): stepRaft(.message(from: from, message), at: now)
         case .persisted(let persistence): stepRaft(.persisted(upTo: persistence), at: now)
         case .persistFailed: stepRaft(.persistFailed, at: now)
@@ -137,7 +146,7 @@ package struct ServerCore: NodeRole {
             onExtensionAnswered(ticket, name, answer, at: now)
         case .certify, .viewSaved: out.append(.mark("input for a worker rejected"))
         case .datagram, .state, .workerGossip, .barrier, .identity, .certificateInstalled, .kubelet,
-            .subnets, .secondaryAddresses:
+            .subnets, .secondaryAddresses, .seeds:
             preconditionFailure("take handles this input")
         }
     }
@@ -227,7 +236,11 @@ package struct ServerCore: NodeRole {
         node.consider(liveness.deadline)
         node.consider(virtualAddress.deadline)
         node.consider(feeds.deadline)
-        if leadership.isControlling { node.consider(control.deadline) }
+        node.consider(goodbyeAt)
+        if leadership.isControlling {
+            node.consider(control.deadline)
+            node.consider(search.deadline)
+        }
         if leadership.isLoading || !rowReview.isDone { node.consider(.zero) }
     }
 
@@ -236,6 +249,10 @@ package struct ServerCore: NodeRole {
         if let deadline = node.gossip.deadline, deadline <= now { node.stepGossip(.wake, at: now) }
         if leadership.isControlling, let deadline = control.deadline, deadline <= now {
             stepControl(.wake, at: now)
+        }
+        if let deadline = goodbyeAt, deadline <= now {
+            goodbyeAt = nil
+            node.stepGossip(.leave, at: now)
         }
         reviewRows(at: now)
         reviewStandby(at: now)
@@ -251,6 +268,7 @@ package struct ServerCore: NodeRole {
         wakeLiveness(at: now)
         if let deadline = virtualAddress.deadline, deadline <= now { isAddressStale = true }
         wakeMembership(at: now)
+        wakeSearch(at: now, into: &out)
         wakeRotation(at: now, into: &out)
         recoverServices(at: now)
         node.wakeConnections(at: now, into: &out)

@@ -87,6 +87,9 @@ package enum FeedCodec {
             writer.writeBytes(keys.gossip)
         case .acknowledge(let generation): writer.write(4, generation)
         case .leave: writer.write(5)
+        case .review(let access):
+            writer.write(20)
+            writer.write(access)
         }
     }
 
@@ -105,6 +108,7 @@ package enum FeedCodec {
                     serial: serial))
         case 4: return .acknowledge(generation: try reader.readVarint())
         case 5: return .leave
+        case 20: return .review(try reader.readKubeletAccess())
         default: throw DecodeError(expected: "a request", offset: reader.offset)
         }
     }

@@ -1,3 +1,4 @@
+import APIServer
 import Base
 import JSON
 import Kubelet
@@ -22,6 +23,20 @@ extension ByteWriter {
         }
         writeInteger(request.expirationSeconds)
         for text in [request.podName, request.podUID] { writeString(text) }
+    }
+
+    mutating func write(_ access: KubeletAccess) {
+        writeString(access.subresource)
+        switch access.client {
+        case .token(let token):
+            writeBool(true)
+            writeString(token)
+        case .certificate(let user, let groups):
+            writeBool(false)
+            writeString(user)
+            writeCount(groups.count)
+            for group in groups { writeString(group) }
+        }
     }
 
     mutating func write(_ token: ServiceAccountToken) {
@@ -68,6 +83,20 @@ extension ByteReader {
             namespace: try readName(), serviceAccount: try readName(),
             audience: try readString(atMost: StoreLimits().documentBytesMax),
             expirationSeconds: try readInteger(), podName: try readName(), podUID: try readName())
+    }
+
+    mutating func readKubeletAccess() throws(DecodeError) -> KubeletAccess {
+        // ``WorkerGate`` sends no more, and a longer list of groups would be costly to authorize.
+        guard remaining <= WorkerGate.accessBytesMax else {
+            throw DecodeError(expected: "shorter credentials", offset: offset)
+        }
+        let (subresource, isToken): (String, Bool) = (try readName(), try readBool())
+        let text: String = try readString(atMost: .max)
+        if isToken { return KubeletAccess(.token(text), subresource: subresource) }
+        let groups: [String] = try readList { reader throws(DecodeError) in
+            try reader.readString(atMost: .max)
+        }
+        return KubeletAccess(.certificate(user: text, groups: groups), subresource: subresource)
     }
 
     mutating func readToken() throws(DecodeError) -> ServiceAccountToken {

@@ -1,3 +1,4 @@
+package import APIServer
 package import Base
 package import Gossip
 package import JSON
@@ -70,6 +71,7 @@ package enum WorkerRequest: Sendable, Equatable {
     /// Responded to once the worker has every write that was acknowledged before.
     case barrier
     case certify(PublicKeys)
+    case review(KubeletAccess)
     /// See ``IdentityRequest``.
     case acknowledge(generation: UInt64)
     case leave

@@ -34,7 +34,7 @@ extension WorkerCore {
                 read, snapshot: node.store.snapshot, at: node.wallTime)
             return node.respond(outcome, number, ticket, evaluations: count, at: now, into: &out)
         case .barrier, .synchronization: return node.endWait(number, nil, at: now, into: &out)
-        case .identity, .call, .bootstrap, .control, .workerRead, .workerWrite, nil:
+        case .identity, .call, .bootstrap, .control, .token, .workerRead, .workerWrite, nil:
             return fail(number, .needsServer, at: now, into: &out)
         }
         node.pending.setPhase(number, .awaitingServer)
@@ -64,12 +64,18 @@ extension WorkerCore {
     ) {
         switch (requesters.removeValue(forKey: ticket), result) {
         case (.pending, _): onResponse(toEntry: ticket, result, at: now, into: &out)
-        case (.token(let asked, let request), .success(.token(let token))):
+        case (.token(let asked, let request), .success(.token(var token))):
+            // If it is the server's clock that is ahead, the token fails once that is corrected.
+            if token.expiresAt > node.wallTime + .seconds(request.expirationSeconds) + .minutes(1) {
+                token.expiresAt = node.wallTime + .minutes(1)
+            }
             tokens[request] = token
             saver.noteChange()
             node.stepKubelet(.token(asked, .success(token)), at: now)
         case (.token(let asked, _), .failure(let error)):
             node.stepKubelet(.token(asked, .failure(error)), at: now)
+        case (.client(let client, let request, let access), _):
+            onReview(of: access, result, client, request, at: now, into: &out)
         case (.certificates, _): out.append(.certified(result))
         case (.token, .success), (nil, _): break
         }

@@ -16,12 +16,14 @@ struct WorkerCore: NodeRole {
         case pending
         case token(Ticket, TokenRequest)
         case certificates
+        case client(Ticket, APIRequest, KubeletAccess)
     }
 
     var node: NodeCore
     var feed: FeedClient
     var lease: WorkerLease
     var saver: ViewSaver = ViewSaver()
+    var gate: WorkerGate = WorkerGate()
     var requesters: [Ticket: Requester] = [:]
     var tokens: [TokenRequest: ServiceAccountToken]
     /// From the disk; nil once they are in use or outdated.
@@ -78,25 +80,24 @@ struct WorkerCore: NodeRole {
         case .wake: onWake(at: now, into: &out)
         case .wallTime: break
         case .start: followIdentities(at: now, into: &out)
-        case .leave: node.stepKubelet(.stopping, at: now)
+        case .leave:
+            if saver.deadline != nil { saver.noteChange(isUrgent: true) }
+            node.stepKubelet(.stopping, at: now)
         case .feed(let from, false, let frame): onFrame(frame, ofServer: from, at: now, into: &out)
         case .feed(_, true, _): out.append(.mark("frame of a worker rejected"))
         case .certify(let keys): askServer(.certify(keys), for: .certificates, at: now, into: &out)
         case .viewSaved(let outcome): saver.finish(outcome, at: now)
         case .request(let ticket, let request), .evaluated(let ticket, let request, _):
-            guard APICore.isExempt(request) || !request.bypassesAuthorizer else {
-                return out.append(.seated(ticket))
-            }
-            onRequest(ticket, request, at: now, into: &out)
+            onArrival(ticket, request, at: now, into: &out)
         case .cancelled(let ticket):
             if let number = node.pending.number(ofClient: ticket) { node.pending.remove(number) }
         case .raft, .persisted, .persistFailed, .snapshotSaved, .snapshotFailed, .snapshotWritten,
             .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable, .call,
             .scanned, .bootstrap, .usage, .signed, .signedForWorker, .webhookAnswered,
-            .extensionAnswered:
+            .extensionAnswered, .workerProbed:
             out.append(.mark("input for a server rejected"))
         case .datagram, .state, .workerGossip, .barrier, .identity, .certificateInstalled, .kubelet,
-            .subnets, .secondaryAddresses:
+            .subnets, .secondaryAddresses, .seeds:
             preconditionFailure("take handles this input")
         }
     }
@@ -123,6 +124,7 @@ struct WorkerCore: NodeRole {
         }
         // No request waits for their seats.
         _ = node.pending.takeFinishedClients()
+        if node.recall.isScheduled, node.kubelet.hasUnadoptedPods { node.recall.hurry(at: now) }
         node.publishRules(into: &out)
         node.renewView(.following)
         node.resetDeadline()
@@ -137,7 +139,7 @@ struct WorkerCore: NodeRole {
         }
         while let number = node.pending.popDue(at: now) { resume(number, at: now, into: &out) }
         wakeUpkeep(at: now, into: &out)
-        node.wakeServices(at: now)
+        wakeServices(at: now)
         node.wakeConnections(at: now, into: &out)
         wakeFeed(at: now, into: &out)
         wakeRecall(at: now, into: &out)

@@ -9,7 +9,7 @@ struct CommandSession: Sendable {
     private let form: CommandProtocol
     private let socket: WebSocketConnection
 
-    /// How long a command may take to read what its client sent before it closed the connection.
+    /// How long a command may go on after the runtime has all the input of a client that has left.
     static let inputGrace: Duration = .seconds(30)
 
     init(_ command: RemoteCommand, _ form: CommandProtocol, _ socket: WebSocketConnection) {
@@ -37,37 +37,29 @@ struct CommandSession: Sendable {
             let fault = StatusError.internalFault("error executing command in container: \(error)")
             try? await send(.error, fault.json.bytes)
         }
-        await socket.close()
+        socket.close()
     }
 
     private func send(_ channel: RemoteCommandChannel, _ bytes: [UInt8]) async throws {
         guard let message = form.encode(channel, bytes) else { return }
         do {
             try await socket.send(message)
-        } catch where command.isPiped && !Task.isCancelled {
+        } catch where command.stdin && !Task.isCancelled {
             // The client is gone, but its input may still be on its way.
         }
     }
 
     private func carryInput(to input: RemoteCommandInput) async {
-        for await message in socket.source.stream {
-            socket.source.didTake(message)
-            do {
-                switch form.decode(message) {
-                case .bytes(let channel, let bytes): try await input.write(bytes, to: channel)
-                case .end(.stdin): try await input.closeStdin()
-                case .end, nil: break
-                }
-            } catch {
-                // The command reads no more; its output and its end are still to come.
-                socket.source.discard()
-                return
+        // If the command reads no more, its output and its end are still to come.
+        try? await socket.source.pass { message in
+            switch form.decode(message) {
+            case .bytes(let channel, let bytes): try await input.write(bytes, to: channel)
+            case .end(.stdin): try await input.closeStdin()
+            case .end, nil: break
             }
         }
         // Before v5, closing the connection is the only way to end the input.
         if command.isPiped { try? await input.closeStdin() }
-        // A client that said goodbye reads nothing more, and its session ends.
-        if !Task.isCancelled { await StreamSession.close(socket.channel, socket.source) }
     }
 }
 

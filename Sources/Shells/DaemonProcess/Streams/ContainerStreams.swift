@@ -9,6 +9,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Objects
+import OutboundHTTP
 import PKI
 
 /// Connects clients to containers: logs, exec, attach and port-forward; for containers of this
@@ -74,9 +75,13 @@ struct ContainerStreams: Sendable {
             guard !exchange.hasBegun else { return }
             exchange.beginStream(code: 200, headers: [("content-type", "text/plain")])
         }
+        @Sendable func isFollowed() async -> Bool {
+            guard exchange.channel.isActive else { return false }
+            return await runtime.isRunning(containerID: containerID)
+        }
         do {
             if options.follow { begin() }
-            try await log.read(while: { await self.runtime.isRunning(containerID: containerID) }) {
+            try await log.read(while: isFollowed) {
                 begin()
                 exchange.write($0)
                 try await self.drain(exchange)
@@ -120,9 +125,9 @@ struct ContainerStreams: Sendable {
         guard let agreement else { return refuseUpgrade(client.exchange) }
         let form = CommandProtocol.named(agreement.name)
         let grace: Duration = command.isPiped ? CommandSession.inputGrace : .zero
-        serve(client.exchange, grace: grace) { [runtime] exchange in
+        serve(client.exchange, grace: grace) { [runtime] exchange, source in
             let socket = try await WebSocketConnection.upgrade(
-                exchange, by: agreement, isText: form.isBase64)
+                exchange, by: agreement, into: source, isText: form.isBase64)
             await CommandSession(command, form, socket).run(in: runtime)
         }
     }
@@ -131,12 +136,12 @@ struct ContainerStreams: Sendable {
     /// has begun is the answer.
     private func serve(
         _ exchange: HTTPExchange, grace: Duration = .zero,
-        _ work: @escaping @Sendable (HTTPExchange) async throws -> Void
+        _ work: @escaping @Sendable (HTTPExchange, ByteSource) async throws -> Void
     ) {
         jobs.add {
             await StreamSession.whileOpen(exchange.channel, grace: grace) {
                 do {
-                    try await work(exchange)
+                    try await work(exchange, $0)
                 } catch {
                     exchange.fail("unable to upgrade connection: \(error)")
                 }
@@ -164,18 +169,19 @@ struct ContainerStreams: Sendable {
         let agreement = WebSocketConnection.agree(
             on: client.request, protocols: protocols, unnamed: unnamed)
         guard let agreement else { return refuseUpgrade(client.exchange) }
-        serve(client.exchange) { [runtime] exchange in
+        serve(client.exchange) { [runtime] exchange, source in
             try await runtime.portForward(sandboxID: sandboxID) { reader, writer in
-                let socket = try await WebSocketConnection.upgrade(exchange, by: agreement)
+                let socket = try await WebSocketConnection.upgrade(
+                    exchange, by: agreement, into: source)
                 if agreement.name == Self.portChannelsProtocol {
                     let channels = PortForwardChannels(ports: ports)
                     try? await Self.carry(channels, socket, &reader, writer)
                 } else {
-                    try? await StreamSession.splice(socket.source, &reader, writer) {
+                    try? await SPDYSplice.run(source, &reader, writer) {
                         try await socket.send($0)
                     }
                 }
-                await socket.close()
+                socket.close()
             }
         }
     }
@@ -190,17 +196,16 @@ struct ContainerStreams: Sendable {
         try await writer.write(shared.withLockedValue { $0.open() })
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
-                for await message in socket.source.stream {
-                    socket.source.didTake(message)
+                try await socket.source.pass { message in
                     let frames = shared.withLockedValue { $0.toRuntime(message) }
                     if !frames.isEmpty { try await writer.write(frames) }
                 }
-                throw CancellationError()
             }
             reading: while let bytes = try await reader.next() {
                 for output in try shared.withLockedValue({ try $0.toClient(bytes) }) {
                     switch output {
-                    case .message(let message): try await socket.send(message)
+                    // The input of a client that has left may still be on its way.
+                    case .message(let message): try? await socket.send(message)
                     case .answer(let frame): try await writer.write(frame)
                     case .close: break reading
                     }
@@ -231,21 +236,21 @@ struct ContainerStreams: Sendable {
         guard let chosen = protocols.first(where: offered.contains)
             ?? (offered.isEmpty ? protocols.last : nil)
         else { return refuseUpgrade(client.exchange) }
-        serve(client.exchange) { exchange in
+        serve(client.exchange) { exchange, source in
             try await open(chosen) { reader, writer in
-                let source = try await exchange.upgraded(headers: [
+                try await exchange.upgraded(headers: [
                     ("upgrade", "SPDY/3.1"), ("x-stream-protocol-version", chosen),
                 ]) { channel in
-                    let source = ByteSource(channel: channel)
                     try channel.pipeline.syncOperations.addHandler(
                         ByteStreamHandler(source: source))
-                    return source
                 }
                 let channel = exchange.channel
-                try? await StreamSession.splice(source, &reader, writer) {
+                try? await SPDYSplice.run(source, &reader, writer) {
                     try await channel.writeAndFlush(channel.allocator.buffer(bytes: $0)).get()
                 }
-                await StreamSession.close(channel, source)
+                // A relay before 0.17 drops what it still holds when it reads end-of-file.
+                try? await Task.sleep(for: .seconds(2))
+                channel.finishOutput(.forClient)
             }
         }
     }
@@ -257,24 +262,5 @@ struct ContainerStreams: Sendable {
                 .badRequest,
                 "you must specify a supported streaming protocol: WebSocket with one of "
                     + "\(names), or SPDY/3.1"))
-    }
-}
-
-extension StreamSession {
-    /// Carries bytes both ways until either side ends.
-    static func splice(
-        _ source: ByteSource, _ reader: inout TunnelReader, _ writer: TunnelWriter,
-        _ send: @Sendable ([UInt8]) async throws -> Void
-    ) async throws {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask {
-                for await bytes in source.stream {
-                    source.didTake(bytes)
-                    try await writer.write(bytes)
-                }
-            }
-            while let bytes = try await reader.next() { try await send(bytes) }
-            group.cancelAll()
-        }
     }
 }

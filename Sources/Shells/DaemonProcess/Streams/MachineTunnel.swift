@@ -23,13 +23,15 @@ struct MachineTunnel {
         "sec-websocket-protocol", "x-stream-protocol-version",
     ]
 
-    func open(to node: MachineContact, for client: DaemonShell.ClientExchange) {
+    func open(to target: TunnelTarget, for client: DaemonShell.ClientExchange) {
+        let node: MachineContact = target.node
         let (exchange, machine, host) = (client.exchange, node.name, node.host)
         guard client.user.fitsHeaders else {
             return exchange.refuse(
                 StatusError(.badRequest, "the user name is not a valid header value"))
         }
-        let (head, body) = (Self.head(of: client, forWorker: node.isWorker), client.request.body)
+        let head: HTTPRequestHead = Self.head(of: client, uri: target.uri, forWorker: node.isWorker)
+        let body: [UInt8] = client.request.body
         ClientBootstrap(on: exchange.channel.eventLoop, timeout: Self.connectTimeout) {
             [trust] channel in
             try trust.secure(channel, to: node.name, admitsWorker: node.isWorker)
@@ -56,7 +58,7 @@ struct MachineTunnel {
     /// The request as HTTP/1.1, in the name of the user whom this machine authenticated. A worker
     /// has no roles, so it takes this server's word that the user is authorized.
     private static func head(
-        of client: DaemonShell.ClientExchange, forWorker: Bool
+        of client: DaemonShell.ClientExchange, uri: String?, forWorker: Bool
     ) -> HTTPRequestHead {
         let request = client.request
         var headers = request.head.headers.withoutBearerProtocol
@@ -74,7 +76,7 @@ struct MachineTunnel {
         headers.replaceOrAdd(name: "audit-id", value: client.exchange.auditID)
         ForwardedUser.write(forWorker ? .system("apiserver") : client.user, to: &headers)
         return HTTPRequestHead(
-            version: .http1_1, method: request.head.method, uri: request.head.uri,
+            version: .http1_1, method: request.head.method, uri: uri ?? request.head.uri,
             headers: headers)
     }
 }

@@ -42,6 +42,7 @@ final class ProxiedAnswerHandler: ChannelDuplexHandler {
 
     /// Adds the handlers for the response to this request.
     func add(to upstream: any Channel, for request: HTTPRequestHead) throws {
+        upstream.keepAlive()
         let pipeline = upstream.pipeline.syncOperations
         if request.headers.contains(name: "upgrade"), !exchange.isStream {
             try pipeline.addHandler(UpgradeGate(exchange) { self.state = .done })
@@ -61,9 +62,9 @@ final class ProxiedAnswerHandler: ChannelDuplexHandler {
             context.close(promise: nil)
         case .body(let buffer):
             let bytes = Array(buffer.readableBytesView)
-            exchange.write(page?.take(bytes) ?? bytes)
+            exchange.relay(page?.take(bytes) ?? bytes)
         case .end:
-            if let rest = page?.finish() { exchange.write(rest) }
+            if let rest = page?.finish() { exchange.relay(rest) }
             if state == .streaming { exchange.endStream() }
             state = .done
             context.close(promise: nil)

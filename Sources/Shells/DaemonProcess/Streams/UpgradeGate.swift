@@ -1,5 +1,6 @@
 import HTTP
 import NIOCore
+import OutboundHTTP
 
 /// Joins a client's connection to a server's, once the server has responded with 101.
 ///
@@ -35,7 +36,10 @@ final class UpgradeGate: ChannelInboundHandler {
     private func join(_ context: ChannelHandlerContext) {
         onUpgrade()
         let upstream: any Channel = context.channel
-        exchange.channel.closeFuture.whenComplete { _ in upstream.close(promise: nil) }
+        let client: any Channel = exchange.channel
+        upstream.limitUnsentBytes()
+        client.closeFuture.whenComplete { _ in upstream.finishOutput(.forBackend) }
+        upstream.closeFuture.whenComplete { _ in client.finishOutput(.forClient) }
         exchange.reportBeginning(101)
         exchange.tunnel { downstream in
             let (near, far): (GlueHandler, GlueHandler) = GlueHandler.pair()
@@ -46,7 +50,7 @@ final class UpgradeGate: ChannelInboundHandler {
 }
 
 /// One end of a pair that hands what it reads to its partner to write, no faster than that one
-/// can, and closes with it. Both channels are on one event loop.
+/// can, and discards it once the partner has closed. Both channels are on one event loop.
 private final class GlueHandler: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = NIOAny
@@ -77,7 +81,8 @@ private final class GlueHandler: ChannelDuplexHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        partner?.context?.close(promise: nil)
+        partner?.partner = nil
+        partner?.resumeReading()
         context.fireChannelInactive()
     }
 

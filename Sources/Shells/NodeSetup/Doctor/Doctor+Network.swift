@@ -18,7 +18,7 @@ extension Doctor {
         guard let flag, access(path, F_OK) != 0 else {
             return "in \(path), set \(field) to \(value)"
         }
-        return "run \"podmesh up\" with \(flag) and \(value)"
+        return "to your \"podmesh up\" line, add \(flag) and \(value)"
     }
 
     var network: [HostProblem] {
@@ -28,7 +28,7 @@ extension Doctor {
                 HostProblem(
                     "no interface has the address \(configuration.address)",
                     fix: Self.remedy("address", or: "--address", "one that \"ip -4 address\" lists")
-                )
+                        + "; restart the daemon if it runs")
             ]
         }
         var problems: [HostProblem] = []

@@ -33,6 +33,10 @@ package struct Doctor: Sendable {
     package func examine(includingNode: Bool = false) async -> DoctorReport {
         // Nil while the daemon does not run.
         let members: [ClusterMember]? = try? await ClusterMember.others(seenBy: configuration)
+        if members == nil, let copy = await CloneCheck(configuration)?.problem() {
+            // The other checks would advise it how to run as its original.
+            return DoctorReport(checks: [("identity", [copy])])
+        }
         let peers: (reach: [HostProblem], clock: [HostProblem]) = await examinePeers(members ?? [])
         var report: DoctorReport = DoctorReport(checks: [
             ("programs", programs), ("service", service), ("cgroups", CgroupControllers.problems),
@@ -43,16 +47,25 @@ package struct Doctor: Sendable {
             ("ports", members == nil ? ports : []), ("clock", clock + peers.clock),
             ("peers", peers.reach), ("dns", searchDomains), ("disk", disk),
         ])
+        if members == nil, let damage = StateCheck(configuration).problem() {
+            report.add([damage], to: "state")
+        }
         if includingNode, members != nil {
             await addDaemonProblems(to: &report)
+            if let damage = StateCheck(configuration).problemAtNextStart() {
+                report.add([damage], to: "state")
+            }
+            report.add(await OrphanedVolumes.problems(configuration), to: "disk")
             if !IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker {
                 await addBackups(to: &report)
             }
             let reason: String? = await NodeReadiness.obstacle(of: configuration)
             let problem: HostProblem? = reason.map {
-                HostProblem("not Ready: \($0)", fix: NodeServices.logHint)
+                HostProblem("not Ready: \($0)", fix: remedy(forNotReady: $0))
             }
-            report.checks.append(("node", problem.map { [$0] } ?? []))
+            let removal: HostProblem? =
+                problem == nil ? nil : await NodeReadiness.removal(of: configuration)
+            report.checks.append(("node", (removal ?? problem).map { [$0] } ?? []))
         } else if includingNode,
             IdentityDirectory(dataDirectory: configuration.dataDirectory).exists
         {
@@ -61,6 +74,13 @@ package struct Doctor: Sendable {
             report.checks.append(("node", [problem]))
         }
         return report
+    }
+
+    private func remedy(forNotReady reason: String) -> String {
+        guard reason.contains("container runtime is down") else { return NodeServices.logHint }
+        let unit: String = configuration.hasOwnContainerd ? "podmesh-containerd" : "containerd"
+        let restart: String = Systemd.isRunning ? "systemctl restart \(unit)" : "restart containerd"
+        return "\(restart), which leaves Pods running, or see \(NodeServices.logHint)"
     }
 
     private var disk: [HostProblem] {

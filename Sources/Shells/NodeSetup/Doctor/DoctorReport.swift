@@ -1,11 +1,15 @@
+import Base
+import ClusterAdmin
 package import HostSystem
 import JSON
 
 /// The outcome of each check of `podmesh doctor`.
 package struct DoctorReport: Sendable {
-    var checks: [(name: String, problems: [HostProblem])] = []
+    var checks: [(name: String, problems: [HostProblem])]
     /// Facts that a check shows whatever its outcome.
     var notes: [String: [String]] = [:]
+
+    package init(checks: [(name: String, problems: [HostProblem])]) { self.checks = checks }
 
     mutating func add(_ problems: [HostProblem], to name: String) {
         guard let index = checks.firstIndex(where: { $0.name == name }) else {
@@ -31,18 +35,20 @@ package struct DoctorReport: Sendable {
                 ]
             }
         }
-        return String(decoding: JSON.indented(JSON.array(entries).bytes), as: UTF8.self)
+        return ClusterAdministration.indented(.array(entries))
     }
 
     private func lines(includingPassed: Bool) -> String {
         checks.flatMap { name, problems -> [String] in
-            let found: [String] = problems.map {
-                "\($0.isError ? "error  " : "warning")  \(name): \($0.message)\n"
-                    + "         fix: \($0.fix)"
+            let found: [String] = problems.flatMap {
+                [
+                    "\($0.isError ? "error  " : "warning")  \(name): \($0.message)",
+                    "         fix: \($0.fix)",
+                ]
             }
             guard includingPassed else { return found }
             return (found.isEmpty ? ["ok       \(name)"] : found)
                 + (notes[name] ?? []).map { "         \($0)" }
-        }.joined(separator: "\n")
+        }.map(\.escapedForTerminal).joined(separator: "\n")
     }
 }

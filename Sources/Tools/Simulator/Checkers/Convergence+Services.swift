@@ -95,7 +95,7 @@ extension Convergence {
         return nil
     }
 
-    private static func addresses(of name: String, _ machine: VirtualMachine) -> [String] {
+    static func addresses(of name: String, _ machine: VirtualMachine) -> [String] {
         let question = DNSQuestion(name: name, type: .a)
         guard case .answer(let answer) = machine.core?.services.zone.resolve(question)
         else { return [] }

@@ -82,7 +82,7 @@ struct PreparedCluster {
         while !out.isEmpty || control.deadline == .zero {
             var changed: [(ObjectKey, StoredObject?)] = []
             var finished: [ControlInput] = []
-            for case .write(let ticket, let write) in out.take() {
+            for case .write(let ticket, let write, _) in out.take() {
                 let (result, changes) = perform(write, by: Self.user)
                 changed += changes.compactMap { change in
                     Self.key(change.key).map { ($0, change.document.flatMap(Self.stored)) }

@@ -31,8 +31,8 @@ enum TraceDigest {
         case .wake, .start, .snapshotSaved, .snapshotFailed, .snapshotWritten,
             .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable,
             .persistFailed, .call, .cancelled, .bootstrap, .kubelet, .usage, .signed,
-            .webhookAnswered, .extensionAnswered, .subnets, .secondaryAddresses, .leave,
-            .signedForWorker, .certify, .viewSaved:
+            .webhookAnswered, .extensionAnswered, .subnets, .secondaryAddresses, .seeds, .leave,
+            .signedForWorker, .certify, .viewSaved, .workerProbed:
             break
         }
     }
@@ -67,7 +67,7 @@ enum TraceDigest {
             .watchGossip(let ticket), .forecastFailover(let ticket, _),
             .serveOpenIDKeys(let ticket), .scan(let ticket, _), .barrierPassed(let ticket, _),
             .gatherUsage(let ticket, _, _), .sign(let ticket, _), .callWebhook(let ticket, _),
-            .probeExtension(let ticket, _), .seated(let ticket):
+            .probeExtension(let ticket, _), .seated(let ticket), .annotateAudit(let ticket, _):
             digest.mix(ticket.number)
         case .runtime(let ticket, let request):
             digest.mix(ticket.number)
@@ -93,7 +93,7 @@ enum TraceDigest {
             digest.mix(error?.message ?? "")
         case .renewCertificates(let reason): digest.mix(reason.rawValue)
         case .left, .podsEnded, .zoneChanged, .trustChanged, .measureUsage, .signForWorker,
-            .certified, .saveView, .recalled:
+            .certified, .saveView, .recalled, .probeWorker:
             digest.mix(1)
         }
     }

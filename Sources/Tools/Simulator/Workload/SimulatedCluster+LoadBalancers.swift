@@ -20,6 +20,11 @@ extension SimulatedCluster {
         create([settings(field, value)])
     }
 
+    /// What a node's own DNS zone has for a name.
+    package func addresses(of name: String, on number: Int) -> [String] {
+        Convergence.addresses(of: name, world.machines[number])
+    }
+
     private func settings(_ field: ClusterSettings.Field, _ value: String)
         -> (path: String, body: JSON)
     {

@@ -9,7 +9,7 @@ import Services
 final class VirtualMachine {
     let number: Int
     let name: MachineName
-    let address: String
+    var address: String
     var core: DaemonCore?
     /// There is a core. Asking the optional itself would copy what it holds.
     var isUp = false

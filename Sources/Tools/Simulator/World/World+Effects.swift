@@ -31,6 +31,7 @@ extension World {
         case .sendFeed(let name, let address, let frame):
             send(feed: frame, from: machine, to: peer(name, at: address.ip))
         case .signForWorker(let call, let signing): sign(signing, for: call, on: machine)
+        case .probeWorker(let name, let address): probe(name, at: address, from: machine)
         case .certified(let result): if case .success = result { rotateStorageKey(of: number) }
         case .saveView(let view): save(view, on: machine)
         case .persist(let persist): write(persist, on: machine)
@@ -53,7 +54,7 @@ extension World {
         case .issueToken(let ticket, let issue):
             answer(ticket, .response(issue.response(token: "token")))
         // The clients of a simulation speak to the API.
-        case .answerCall, .seated: break
+        case .annotateAudit, .answerCall, .seated: break
         case .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
             .forecastFailover(let ticket, _),
             .serveOpenIDKeys(let ticket), .watchGossip(let ticket), .gatherUsage(let ticket, _, _):

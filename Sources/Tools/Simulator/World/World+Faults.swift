@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Kubelet
+import Objects
 import Raft
 
 extension World {
@@ -174,6 +175,11 @@ extension World {
         case .remove(let selector):
             guard let number = resolve(selector), mayLose(number) else { return }
             noteFault(nil, "removal of \(machines[number].name)")
+            // Pods that are not fenced would run on beside their successors, as in Kubernetes.
+            let hasPinnedPods: Bool = Convergence(self).objects(.pods).contains {
+                [.pinned, .pending].contains(Pod($0).mobility)
+            }
+            if voters.count == 1 || hasPinnedPods { crash(number) }
             askForRemoval(of: number)
         case .rotate:
             noteFault(nil, "change of authorities")

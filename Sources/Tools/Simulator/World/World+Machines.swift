@@ -53,8 +53,7 @@ extension World {
         let peers = machine.peers.keys.sorted().compactMap { machine.peers[$0] }
         var seeds = peers + machine.seeds.filter { machine.peers[$0.name] == nil }
         if seeds.isEmpty, machine.number != 0 { seeds = [seed(machines[0])] }
-        let ends = Dictionary(machine.guarded.map { ($0.uid, $0.end) }, uniquingKeysWith: min)
-        give(.kubelet(.guardInherited(ends)), to: machine)
+        give(.kubelet(.guardInherited(machine.guarded)), to: machine)
         give(.subnets([IPv4Network("10.0.0.0/16")].compactMap { $0 }), to: machine)
         give(.start(seeds: seeds), to: machine)
         if machine.number == 0 { give(.bootstrap(firstDocuments), to: machine) }

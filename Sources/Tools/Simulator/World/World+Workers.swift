@@ -40,6 +40,17 @@ extension World {
         send(frame, from: node, to: peer)
     }
 
+    /// Gives a node whose daemon is stopped another address.
+    package func readdress(_ number: Int, to address: String) { machines[number].address = address }
+
+    func probe(_ name: MachineName, at address: String, from server: VirtualMachine) {
+        let worker: VirtualMachine? = numbers[name].map { machines[$0] }
+        let isThere: Bool = worker?.isRunning == true && worker?.address == address
+        let input: DaemonInput = .workerProbed(name, address: address, isThere: isThere)
+        queue.add(
+            .input(machine: server.number, life: server.life, input), at: now + .milliseconds(10))
+    }
+
     func sign(_ signing: WorkerSigning, for call: WorkerCall, on server: VirtualMachine) {
         let input: DaemonInput
         switch signing {
@@ -47,6 +58,8 @@ extension World {
             let token: ServiceAccountToken = ServiceAccountToken(
                 text: "token", expiresAt: issue.expiry)
             input = .signedForWorker(call, .success(.token(token)), nil)
+        // Simulated tokens have no signature.
+        case .review: input = .signedForWorker(call, .failure(KubeletAccess.unauthorized), nil)
         case .certificates(let keys):
             guard var certified = nextCertification(of: call.worker, by: server) else { return }
             certified.previousSerial = keys.serial

@@ -18,7 +18,7 @@ extension NodeCore {
         _ ticket: Ticket, _ stream: StreamRequest, into out: inout Outbox<DaemonEffect>
     ) {
         guard stream.node == configuration.name.text else {
-            passOn(ticket, to: stream.node, into: &out)
+            passOn(ticket, to: stream.node, stream.admittedURI, into: &out)
             return
         }
         guard kubelet.hasAdoptedPods else {
@@ -51,7 +51,8 @@ extension NodeCore {
 
     /// The request goes as it is to the API server of another machine.
     private func passOn(
-        _ ticket: Ticket, to name: String, into out: inout Outbox<DaemonEffect>
+        _ ticket: Ticket, to name: String, _ admittedURI: String?,
+        into out: inout Outbox<DaemonEffect>
     ) {
         guard let machine = MachineName(name), let member = gossip[machine], member.isLive,
             let tags = MeshTags(member.tags)
@@ -63,7 +64,9 @@ extension NodeCore {
         }
         let contact: MachineContact = MachineContact(
             name: machine, host: member.address.ip, port: tags.api, isWorker: member.isWorker)
-        out.append(.openStream(ticket, .remote(contact)))
+        // A server admits the request again, and would mutate it twice.
+        let uri: String? = member.isWorker ? admittedURI : nil
+        out.append(.openStream(ticket, .remote(TunnelTarget(node: contact, uri: uri))))
     }
 
     // MARK: Proxies
@@ -79,7 +82,7 @@ extension NodeCore {
                 .openStream(
                     ticket, .address(proxied, host: host, port: port, isTLS: isTLS)))
         case .kubelet(let node) where node != configuration.name.text:
-            passOn(ticket, to: node, into: &out)
+            passOn(ticket, to: node, proxied.admittedURI, into: &out)
         case .kubelet(let node):
             answerAsKubelet(ticket, proxied.path, node, into: &out)
         }

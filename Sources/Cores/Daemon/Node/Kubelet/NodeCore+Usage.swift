@@ -63,7 +63,7 @@ extension NodeCore {
     }
 
     /// The API servers of all other machines that are alive.
-    var liveContacts: [MachineContact] {
+    package var liveContacts: [MachineContact] {
         gossip.sortedMembers.compactMap { member in
             guard member.isLive, member.name != configuration.name,
                 let tags = MeshTags(member.tags)

@@ -1,19 +1,29 @@
+import APIResources
 import Base
 import Gossip
 import JSON
 import Objects
 import Services
 import Store
+import StoreViews
 
-extension NodeCore {
+extension NodeRole {
     /// Returns whether the wait for the first Services has ended.
     @discardableResult
     mutating func wakeServices(at now: Instant) -> Bool {
-        guard services.wake(at: now) else { return false }
-        if !observed.hasStarted { restartPolicies() }
+        guard node.services.wake(at: now) else { return false }
+        if !node.observed.hasStarted { node.restartPolicies() }
+        if !node.routes.isLoaded {
+            // DNS now forwards the queries that it has held, and must know which ones not to.
+            let snapshot: Snapshot = isCatchingUp ? node.store.snapshot : storedSnapshot
+            let settings: JSON = snapshot[Key(ClusterSettings.key)]?.json ?? [:]
+            node.services.setFixedNames(ClusterSettings(settings)[.dnsHosts])
+        }
         return true
     }
+}
 
+extension NodeCore {
     mutating func wakeConnections(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         guard let deadline = connections.deadline, deadline <= now else { return }
         let sweep: ConnectionSweep? = connections.wake(at: now) { [gossip] name in
@@ -74,6 +84,7 @@ extension NodeCore {
     private mutating func reloadSettings() {
         let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
         connections.setEnabled(settings.resetsConnections)
+        services.setFixedNames(settings[.dnsHosts])
         reloadLoadBalancer()
     }
 

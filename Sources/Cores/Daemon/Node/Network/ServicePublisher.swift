@@ -51,6 +51,13 @@ package struct ServicePublisher: Sendable {
         waitEnd = min(waitEnd ?? .distantFuture, now + pause)
     }
 
+    mutating func setFixedNames(_ text: String?) {
+        let names: FixedNames = FixedNames(text ?? "")
+        guard names != zone.fixedNames else { return }
+        zone.fixedNames = names
+        isZoneStale = true
+    }
+
     mutating func setSilent(_ isSilent: Bool, node: MachineName) {
         if proxy.setSilent(isSilent, node: node) { isProxyStale = true }
     }

@@ -129,6 +129,8 @@ extension NodeCore {
             return pending.setPhase(number, .pausing, attention: now + pause)
         }
         pending.remove(number)
+        let annotations: [AuditAnnotation] = outcome.connectionAnnotations
+        if !annotations.isEmpty { out.append(.annotateAudit(ticket, annotations)) }
         switch outcome {
         case .respond(let response): out.append(.respond(ticket, response))
         case .stream(let stream): openStream(ticket, stream, into: &out)

@@ -1,6 +1,7 @@
 import APIResources
 import APIServer
 import Base
+import Control
 import Kubelet
 import Objects
 import Store
@@ -15,9 +16,10 @@ struct PendingTable: Sendable {
         case barrier(Ticket)
         /// A call to the Store; the key of a read, nil for a transaction.
         case call(Ticket, Key?)
-        indirect case control(Ticket, ObjectWrite)
+        indirect case control(Ticket, ObjectWrite, ControlUser)
         indirect case kubelet(Ticket, ObjectWrite)
         indirect case workerWrite(WorkerCall, ObjectWrite)
+        indirect case token(TokenRecipient, TokenRequest)
         /// A worker's hello or barrier.
         indirect case workerRead(WorkerCall)
         /// The shell under its ticket, or the machine itself.

@@ -63,6 +63,14 @@ package final class RequestView: Sendable {
         api.screen(request, snapshot: snapshot, at: wall)
     }
 
+    /// A server's response to a worker that asks about a client of its kubelet.
+    package func review(
+        _ access: KubeletAccess, claims: TokenClaims?, for worker: MachineName, at wall: WallTime
+    ) -> WorkerResult {
+        api.denial(of: access, claims: claims, on: worker.text, snapshot: snapshot, at: wall)
+            .map { .failure($0) } ?? .success(.done)
+    }
+
     /// Begins the audit log of a request; nil when the policy says that it is not logged.
     package func auditTrail(
         of request: APIRequest, by policy: AuditPolicy, from origin: AuditTrail.Origin,
@@ -82,7 +90,7 @@ package final class RequestView: Sendable {
         _ ticket: Ticket, _ request: APIRequest, flow: FlowIdentity?, at wall: WallTime,
         screening: Screening? = nil, isPastBarrier: Bool = false
     ) -> Verdict {
-        guard !request.isUpgrade,
+        guard !request.isUpgrade, request.unreviewedClient == nil,
             request.query.isEmpty || !request.query.containsBytes("watch="),
             // Health is that of the loop, and so is when a machine was heard of.
             !APICore.isAboutHealth(request), !MachineContacts.matter(to: request)

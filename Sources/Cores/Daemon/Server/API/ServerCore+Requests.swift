@@ -73,9 +73,14 @@ extension ServerCore {
             perform(
                 outcome, number, ticket, of: request.credential, evaluations: count, at: now,
                 into: &out)
-        case .control(_, let write):
-            let user = UserInfo.system("kube-controller-manager")
-            evaluate(write, number, by: user, evaluations: count, at: now, into: &out)
+        case .control(_, let write, let user):
+            let outcome: WriteOutcome = node.api.handle(
+                write, by: .system("kube-controller-manager"), appearingAs: UserInfo(user),
+                snapshot: node.store.snapshot, at: node.wallTime,
+                after: node.pending.answers(for: number))
+            perform(outcome, number, evaluations: count, at: now, into: &out)
+        case .token(let recipient, let request):
+            issueToken(request, to: recipient, number, at: now, into: &out)
         // A server's Store is then older than what its kubelet knows.
         case .kubelet where node.isRecalling: node.pending.setPhase(number, .awaitingServer)
         case .kubelet(_, let write):
@@ -86,8 +91,9 @@ extension ServerCore {
                 return finish(number, .failure(IdentityBook.removedSelf), at: now)
             }
             evaluate(
-                write, number, by: .machine(call.worker.text), worker: profile, evaluations: count,
-                at: now, into: &out)
+                write, number, by: .machine(call.worker.text), worker: profile,
+                exhaustedQuotas: feeds.shared?.ledger.exhaustedQuotas(of: call.worker.text) ?? [],
+                evaluations: count, at: now, into: &out)
         case .workerRead(let call):
             node.pending.remove(number)
             withFeeds(at: now, into: &out) { $0.onCurrent(call, into: &$2) }
@@ -113,10 +119,12 @@ extension ServerCore {
 
     private mutating func evaluate(
         _ write: ObjectWrite, _ number: Ticket, by user: UserInfo, worker: WorkerProfile? = nil,
-        evaluations: Int, at now: Instant, into out: inout Outbox<DaemonEffect>
+        exhaustedQuotas: Set<WorkerQuota> = [], evaluations: Int, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
     ) {
         let outcome = node.api.handle(
-            write, by: user, worker: worker, snapshot: node.store.snapshot, at: node.wallTime,
+            write, by: user, worker: worker, exhaustedQuotas: exhaustedQuotas,
+            snapshot: node.store.snapshot, at: node.wallTime,
             after: node.pending.answers(for: number))
         perform(outcome, number, evaluations: evaluations, at: now, into: &out)
     }
@@ -192,11 +200,11 @@ extension ServerCore {
     /// Tells a controller or the kubelet what became of its write.
     mutating func finish(_ number: Ticket, _ result: WriteResult, at now: Instant) {
         switch node.pending.remove(number)?.origin {
-        case .control(let ticket, _): stepControl(.finished(ticket, result), at: now)
+        case .control(let ticket, _, _): stepControl(.finished(ticket, result), at: now)
         case .kubelet(let ticket, _): node.stepKubelet(.written(ticket, result), at: now)
         case .workerWrite(let call, _), .workerRead(let call):
             feeds.respond(to: call, result.map(WorkerResponse.object))
-        case .client, .barrier, .call, .identity, .synchronization, .bootstrap, nil: break
+        case .client, .barrier, .call, .identity, .synchronization, .bootstrap, .token, nil: break
         }
     }
 
@@ -277,7 +285,7 @@ extension ServerCore {
                 guard let response = proposal.response else { return }
                 finish(number, response.result(at: revision), at: now)
             case .identity: finishIdentity(number, nil, at: now, into: &out)
-            case .barrier, .call, .synchronization, .bootstrap, .workerRead:
+            case .barrier, .call, .synchronization, .bootstrap, .token, .workerRead:
                 node.pending.remove(number)
             }
         case .conflict:
@@ -321,6 +329,7 @@ extension ServerCore {
             node.pending.remove(number)
             let refusal: StoreRefusal = error == .tooLarge ? .tooLarge : .timedOut
             out.append(.answerCall(ticket, .refused(refusal)))
+        case .token(let recipient, _): denyToken(to: recipient, error, number, at: now)
         case .identity: finishIdentity(number, error, at: now, into: &out)
         case .control, .kubelet, .synchronization, .bootstrap, .workerRead, .workerWrite, nil:
             finish(number, .failure(error), at: now)

@@ -13,6 +13,12 @@ extension ServerCore {
             out.append(.respond(ticket, .status(Self.tooManyRequests)))
             return
         }
+        guard !calls.isEmpty else {
+            // Costly policies go on after a pause, in which the loop responds to other nodes.
+            node.pending.suspend(number, for: answers, until: now)
+            let end: Instant = now + configuration.limits.retryPause
+            return node.pending.setPhase(number, .pausing, attention: end)
+        }
         let longest = calls.map(\.timeout).max() ?? .zero
         node.pending.suspend(
             number, for: answers, until: now + longest + configuration.limits.writeTimeout)

@@ -6,6 +6,7 @@ import JSON
 import Objects
 import Raft
 import Store
+import StoreViews
 
 /// What a ``FailoverForecast`` needs of a node, for any thread to compute it. It needs no quorum.
 package struct FailoverQuery: Sendable {
@@ -24,8 +25,9 @@ package struct FailoverQuery: Sendable {
 
     /// - Parameter node: nil for each node in turn.
     package func response(about node: String?) -> APIResponse {
-        let objects = FailoverForecast.resources.lazy.flatMap { resource in
+        let objects = (FailoverForecast.resources + [.configMaps]).lazy.flatMap { resource in
             snapshot.list(.resource(group: resource.group, resource: resource.plural)).lazy
+                .filter { resource != .configMaps || $0.key == Key(ClusterSettings.key) }
                 .compactMap { key, document -> (ObjectKey, StoredObject)? in
                     ServerCore.stored(document, nil).map {
                         (ObjectKey(resource, namespace: key.namespace, name: key.name), $0)
@@ -39,6 +41,7 @@ package struct FailoverQuery: Sendable {
                 StatusError(.notFound, "there is no node \"\(node)\"; see \"kubectl get nodes\""))
         }
         let losses: [JSON] = (node.map { [$0] } ?? forecast.nodes).map(forecast.loss)
-        return APIResponse(code: 200, body: JSON.object(["nodes": .array(losses)]).bytes)
+        let body: JSON = ["voters": .integer(Int64(voters.count)), "nodes": .array(losses)]
+        return APIResponse(code: 200, body: body.bytes)
     }
 }

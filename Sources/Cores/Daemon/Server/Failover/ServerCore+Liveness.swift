@@ -65,8 +65,11 @@ extension ServerCore {
 
     var daemonView: DaemonView {
         var result: DaemonView = DaemonView(node.store.snapshot)
-        (result.isCurrent, result.hasLeader) = (node.api.hasBeenCurrent, upstream != nil)
+        result.isCurrent = node.api.hasBeenCurrent
+        // A leader that only stalls would later commit what was decided in view of its failure.
+        result.hasLeader = upstream.map { !liveness.names(.failed).contains($0.text) } ?? false
         result.alive = liveness.names(.alive)
+        result.lease = configuration.control.fencing.lease
         // Ceph outlives a daemon that only restarts.
         result.lost = liveness.names(.left).filter {
             Node(node.store.snapshot[ObjectKey(.nodes, name: $0)]?.object ?? [:]).isShuttingDown

@@ -36,7 +36,7 @@ struct FeedServer: Sendable {
 
     /// They change with every Pod, and are in no worker's view.
     private static let unseen: Set<String> = [
-        "events", "endpoints", "endpointslices", "replicasets", "deployments",
+        "endpoints", "endpointslices", "replicasets", "deployments",
     ]
 
     init(_ configuration: DaemonConfiguration) {
@@ -78,10 +78,14 @@ struct FeedServer: Sendable {
         shared = nil
     }
 
-    mutating func onChanges(_ changes: [Change], _ snapshot: Snapshot) {
-        guard shared != nil else { return }
+    /// Returns the exhausted quotas that the changes count against.
+    mutating func onChanges(_ changes: [Change], _ snapshot: Snapshot) -> [QuotaLedger.Account] {
+        guard shared != nil else { return [] }
+        var exhausted: [QuotaLedger.Account] = []
         for change in changes where !Self.unseen.contains(change.key.resource) {
             guard let update = shared?.update(change.key, change.document) else { continue }
+            if let account = update.exhausted { exhausted.append(account) }
+            guard change.key.resource != "events" else { continue }
             let namesObjects: Bool = change.key.resource.hasBytePrefix("persistentvolume")
             // A view that is being loaded may not know whose Pod it was.
             let isOfOneNode: Bool =
@@ -92,9 +96,10 @@ struct FeedServer: Sendable {
             }
         }
         guard let former = shared, former.hasPolicies != SharedView.hasPolicies(snapshot)
-        else { return }
+        else { return exhausted }
         for index in feeds.values.indices { feeds.values[index].owe(former.entries.keys) }
         shared = SharedView(snapshot)
+        return exhausted
     }
 
     /// - Parameter snapshot: all its changes have been told.
@@ -186,7 +191,7 @@ struct FeedServer: Sendable {
         switch request {
         case .certify: 200
         case nil: 10
-        case .write, .token, .barrier, .acknowledge, .leave: 1
+        case .write, .token, .review, .barrier, .acknowledge, .leave: 1
         }
     }
 

@@ -1,5 +1,6 @@
 package import APIServer
 import Base
+import Control
 import Gossip
 import JSON
 import Kubelet
@@ -58,12 +59,15 @@ extension ServerCore {
             feeds.respond(to: call, .failure(error))
         case .write(let write): accept(.workerWrite(call, write), at: now, into: &out)
         case .barrier: awaitReadIndex(for: .workerRead(call), at: now)
-        case .token(let request):
-            switch tokenIssue(for: request, of: call.worker) {
-            case .success(let issue): out.append(.signForWorker(call, .token(issue)))
-            case .failure(let error): feeds.respond(to: call, .failure(error))
-            }
+        case .token(let request): accept(.token(.worker(call), request), at: now, into: &out)
+        case .certify(let keys)
+        where !node.identities.mayRenew(call.worker, holding: keys.serial, at: node.wallTime):
+            let message: String =
+                "they are not due by the clock of \(configuration.name), which says "
+                + "\(node.wallTime.rfc3339); correct the clock that is wrong"
+            feeds.respond(to: call, .failure(StatusError(.conflict, message)))
         case .certify(let keys): out.append(.signForWorker(call, .certificates(keys)))
+        case .review(let access): out.append(.signForWorker(call, .review(access)))
         case .acknowledge(let generation):
             accept(.identity(nil, .ofWorker(call, .acknowledge(generation))), at: now, into: &out)
         case .leave: accept(.identity(nil, .ofWorker(call, .leave)), at: now, into: &out)
@@ -80,6 +84,18 @@ extension ServerCore {
             return feeds.respond(to: call, result)
         }
         accept(.identity(nil, .ofWorker(call, .renew(certified), response)), at: now, into: &out)
+    }
+
+    /// The worker cannot report this itself when its Events are rejected.
+    mutating func warn(of account: QuotaLedger.Account, at now: Instant) {
+        guard leadership.isControlling,
+            MachineName(account.node).flatMap(node.identities.worker) != nil
+        else { return }
+        let message: String =
+            "The worker has used up its \(account.quota.title); further ones are rejected until "
+            + "some are deleted"
+        let key: ObjectKey = ObjectKey(.nodes, name: account.node)
+        stepControl(.warning(key, reason: "WorkerQuotaExceeded", message: message), at: now)
     }
 
     mutating func onUnknownRows(
@@ -108,8 +124,10 @@ extension ServerCore {
     }
 }
 
-/// What a server's shell signs for a worker.
+/// What a server's shell signs or verifies for a worker.
 package enum WorkerSigning: Sendable {
     case token(TokenIssue)
+    /// Respond with ``RequestView/review(_:claims:for:at:)``.
+    case review(KubeletAccess)
     case certificates(WorkerRequest.PublicKeys)
 }

@@ -18,12 +18,14 @@ struct SharedView: Sendable {
         var isShared: Bool = false
         /// The nodes whose Pod or volume it is, or was.
         var nodes: [String] = []
+        var exhausted: QuotaLedger.Account?
     }
 
     private(set) var entries: [Key: Entry] = [:]
     /// By node: its Pods and local PersistentVolumes.
     private(set) var owned: [String: Set<Key>] = [:]
     private var owners: [Key: String] = [:]
+    private(set) var ledger: QuotaLedger = QuotaLedger()
     /// Only NetworkPolicies need the labels of all Pods and Namespaces.
     let hasPolicies: Bool
     private var unread: ArraySlice<KeyRange>
@@ -32,7 +34,7 @@ struct SharedView: Sendable {
     private static let settings: Key = Key(ClusterSettings.key)
     private static let ranges: [KeyRange] =
         [Resource.nodes, .services, .networkPolicies, .namespaces, .persistentVolumes, .pods]
-        .map(KeyRange.init) + [MachineRecord.all]
+        .map(KeyRange.init) + [MachineRecord.all, KeyRange(.events)]
 
     init(_ snapshot: Snapshot) {
         hasPolicies = Self.hasPolicies(snapshot)
@@ -68,6 +70,7 @@ struct SharedView: Sendable {
         else { return Update() }
         let json: JSON? = document.flatMap { try? JSON(parsing: $0.bytes) }
         var result: Update = Update()
+        result.exhausted = ledger.update(key, json, bytes: document?.bytes.count ?? 0)
         let owner: String? =
             switch key.resource {
             case "pods": json.flatMap { Pod($0).nodeName }
@@ -113,6 +116,7 @@ struct SharedView: Sendable {
         case "configmaps":
             let fields: [ClusterSettings.Field] = [
                 .loadBalancer, .pool, .allNodeAddresses, .enabledByDefault, .resetConnections,
+                .dnsHosts,
             ]
             return Self.parts(name + fields.map { ["data", $0.rawValue] }, of: json)
         case Keyring.key.resource:

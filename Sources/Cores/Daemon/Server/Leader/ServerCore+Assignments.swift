@@ -102,7 +102,7 @@ extension ServerCore {
 
     mutating func recoverServices(at now: Instant) {
         // Where nobody speaks of Services, an old Store is better than none.
-        if node.wakeServices(at: now), node.observed.hasStarted || !node.services.areServicesKnown {
+        if wakeServices(at: now), node.observed.hasStarted || !node.services.areServicesKnown {
             node.services.recovery = AssignmentRecovery(
                 node.store.snapshot, rowBytesMax: rowBytesMax)
         }
@@ -128,7 +128,8 @@ extension ServerCore {
             warn(
                 about: balanced.service, "AddressNotAnnounced",
                 "no live node has an interface in the subnet of \(balanced.address); correct "
-                    + "loadBalancer.addresses in the configuration", at: now)
+                    + "loadBalancer.addresses in the configuration, or label a worker that has one "
+                    + "\(Node.loadBalancerLabel)=true", at: now)
         }
     }
 }

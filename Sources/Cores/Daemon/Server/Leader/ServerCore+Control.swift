@@ -15,7 +15,8 @@ extension ServerCore {
         // what it knew before.
         guard leadership.isControlling else { return }
         switch effect {
-        case .write(let ticket, let write): accept(.control(ticket, write), at: now, into: &out)
+        case .write(let ticket, let write, let user):
+            accept(.control(ticket, write, user), at: now, into: &out)
         case .measure: out.append(.measureUsage(node.liveContacts))
         case .sign(let ticket, let request): out.append(.sign(ticket, request))
         case .probe(let ticket, let probe): out.append(.probeExtension(ticket, probe))
@@ -43,9 +44,15 @@ extension ServerCore {
             stepControl(.authorities(keyring.trustedPEM), at: now)
         }
         stepControl(.started, at: now)
+        tellSoleVoter(at: now)
         perform(liveness.beginLeading(at: now), at: now)
         if leadership.isLoading { loadControl(at: now) } else { onControlLoaded(at: now) }
         membership.lookAgain(at: now)
+    }
+
+    mutating func tellSoleVoter(at now: Instant) {
+        let voter: SoleVoter = SoleVoter(name: configuration.name.text, isStopping: node.isLeaving)
+        stepControl(.soleVoter(raft.isOnlyVoter ? voter : nil), at: now)
     }
 
     /// Starts or drops the cache of a follower.
@@ -106,5 +113,20 @@ extension ServerCore {
         node.api.lostNodes = []
         node.pending.removeControl()
         dropControlCache(at: now)
+    }
+}
+
+extension UserInfo {
+    init(_ user: ControlUser) {
+        switch user {
+        case .account(let account):
+            self = .serviceAccount(account.rawValue, in: "kube-system")
+            groups.append(Self.authenticated)
+        case .scheduler: self.init(name: "system:kube-scheduler", groups: [Self.authenticated])
+        case .controllerManager:
+            self.init(name: "system:kube-controller-manager", groups: [Self.authenticated])
+        case .apiServer: self = .system("apiserver")
+        case .kubelet(let node): self = .machine(node)
+        }
     }
 }

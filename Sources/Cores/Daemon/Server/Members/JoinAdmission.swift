@@ -81,7 +81,7 @@ extension ServerCore {
                 return StatusError(
                     .unauthorized,
                     "\"\(name)\" was removed at \(removedAt.rfc3339), after this token was created;"
-                        + " create a new one with \"podmesh token create\"")
+                        + " \(TokenAdvice.text(for: Self.workerProfile(ofToken: secret)))")
             }
         }
         return limitRejection(of: name, isUpgraded: isUpgraded)
@@ -94,12 +94,14 @@ extension ServerCore {
     package static func joinToken(
         _ id: String, in snapshot: Snapshot, at wall: WallTime, _ isTokenSecret: (String) -> Bool
     ) throws(StatusError) -> JSON {
-        let remedy = "create a new one with \"podmesh token create\""
         guard let secret = snapshot[key(ofToken: id)]?.object,
             ["bootstrap.kubernetes.io/token", workerTokenType].contains(secret["type"]?.string),
             secret["metadata"]?["deletionTimestamp"]?.string == nil, text(secret, "token-id") == id,
             let expected = text(secret, "token-secret"), !expected.isEmpty, isTokenSecret(expected)
-        else { throw StatusError(.unauthorized, "the join token is unknown; \(remedy)") }
+        else {
+            throw StatusError(.unauthorized, "the join token is unknown; \(TokenAdvice.text())")
+        }
+        let remedy: String = TokenAdvice.text(for: workerProfile(ofToken: secret))
         guard text(secret, "usage-bootstrap-authentication") == "true" else {
             throw StatusError(.unauthorized, "the token is not for authentication; \(remedy)")
         }

@@ -15,6 +15,7 @@ extension ServerCore {
         switch effect {
         case .memberForgotten(let name):
             liveness.forget(name)
+            if node.identities.worker(name) != nil { search.lookAgain(at: now) }
             stepRaft(.worker(name, isKnown: false), at: now)
             virtualAddress.otherHolders[name] = nil
         case .memberChanged(let member, let previous) where member.name != configuration.name:
@@ -30,7 +31,8 @@ extension ServerCore {
         _ member: GossipMember, previous: GossipMember.Status?, at now: Instant
     ) {
         isAddressStale = true
-        perform(liveness.onGossip(member, at: now), at: now)
+        let located: GossipMember = locate(member, at: now)
+        perform(liveness.onGossip(located, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
         membership.noteTags(of: member, at: now)
         reviewRowSize(at: now)
