@@ -129,6 +129,7 @@ extension JourneyTests {
                 """
                 rm -r \(directory)/d \(directory)/l
                 export RESTIC_PASSWORD=correct-horse RESTIC_REPOSITORY=\(work)/repository/podmesh
+                restic --no-cache --no-lock find --json '*' | grep '"size":[1-9]' >/dev/null
                 restic --no-cache --no-lock find --json identity.json podmesh.sock
                 """)
             #expect(!found.output.contains(/"size":[1-9]|podmesh.sock/), "\(found)")

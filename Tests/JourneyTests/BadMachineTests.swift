@@ -129,7 +129,7 @@ extension JourneyTests {
         // MARK: Datagrams
 
         @Test func `noise at the mesh port is counted, and nothing else happens`() async throws {
-            let target = "machine-1"
+            let target = "machine-2"
             let daemon = try cluster.machine(target).daemonPID
             let before = try await cluster.status(of: target).mesh.datagramsDropped
             let count = 500

@@ -59,10 +59,15 @@ extension JourneyTests {
 
         @Test func `a clock that was 300 days ahead leaves its node Ready`() async throws {
             try await reboot("machine-3", days: 300)
-            try await eventually("it renews") { try cluster.renewals(of: "machine-3") == 1 }
+            // A worker's certificates go by its server's clock.
+            let (count, line) = cluster.role == .server ? (1, "renewed the") : (0, "not due")
+            try await eventually(line) { try cluster.log(of: "machine-3").contains(line) }
+            #expect(try cluster.renewals(of: "machine-3") == count)
             try await reboot("machine-3", days: 0)
             try await cluster.startPod("corrected", on: "machine-3")
-            try await eventually("it renews again") { try cluster.renewals(of: "machine-3") == 2 }
+            try await eventually("it renews again") {
+                try cluster.renewals(of: "machine-3") == 2 * count
+            }
             #expect(try await cluster.exec("corrected", "true").succeeded)
         }
 
@@ -72,14 +77,36 @@ extension JourneyTests {
             try await reboot("machine-2", days: -3_000)
             try await cluster.startPod("past", on: "machine-2")
             try await cluster.waitForDoctor(on: "machine-2", saying: "but the clock says")
+            for days in cluster.role == .worker ? [-3_000, 400] : [] {
+                try await cluster.setClock(of: "machine-2", days: days)
+                try await cluster.waitUntil("sleep 2; kubectl exec past -- true")
+            }
             try await cluster.setClock(of: "machine-2", days: 0)
-            try await cluster.waitUntil(
-                """
-                jwt=$(kubectl exec past -- cat /var/run/secrets/kubernetes.io/serviceaccount/token)
-                curl -sfk --noproxy '*' -H "Authorization: Bearer $jwt" \
-                    https://\(cluster.address(of: "machine-1")):6443/api
-                """)
+            try await cluster.waitUntil(useToken(of: "past"))
             try await cluster.waitForDoctor(on: "machine-2", saying: "ok       certificates")
+        }
+
+        /// Workers depend on that clock for their tokens.
+        func outlastWrongClockOfOnlyServer() async throws {
+            for days in [-3_000, 100] {
+                try await reboot("machine-1", days: days)
+                try await eventually("the worker has the server back") {
+                    try await cluster.shell("machine-1", "podmesh members | grep '3 .*alive'")
+                    return try await cluster.status(of: "machine-3").raft.server != nil
+                }
+            }
+            try await cluster.startPod("future", on: "machine-3")
+            try await cluster.setClock(of: "machine-1", days: 0)
+            try await cluster.waitForDoctor(on: "machine-3", saying: "ok       clock")
+            try await cluster.waitUntil(useToken(of: "future"))
+        }
+
+        private func useToken(of pod: String) -> String {
+            """
+            jwt=$(kubectl exec \(pod) -- cat /var/run/secrets/kubernetes.io/serviceaccount/token)
+            curl -sfk --noproxy '*' -H "Authorization: Bearer $jwt" \
+                https://\(cluster.address(of: "machine-1")):6443/api
+            """
         }
     }
 
@@ -96,9 +123,9 @@ extension JourneyTests {
                 "mv $KUBECONFIG \(kubeconfig); ln -s \(kubeconfig) $KUBECONFIG")
             for node in cluster.names { try await cluster.perform("kill", node) }
             for node in majority { try await cluster.setClock(of: node, days: 370) }
-            try await cluster.perform("start", "machine-1")
-            try await cluster.waitForDoctor(on: "machine-1", saying: "but the clock says")
             try await cluster.perform("start", "machine-2")
+            try await cluster.waitForDoctor(on: "machine-2", saying: "but the clock says")
+            try await cluster.perform("start", "machine-1")
             try await cluster.startPod("second-year", on: "machine-2")
 
             for node in cluster.names { try await cluster.setClock(of: node, days: 740) }

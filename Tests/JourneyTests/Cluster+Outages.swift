@@ -100,7 +100,7 @@ extension Cluster {
         try await Task.sleep(for: pause)
         try Data().write(to: URL(filePath: member))
         try await eventually("\(name) has a new daemon") {
-            try await status(of: name).raft.leader != nil
+            try await status(of: name).raft.isConnected
         }
         try await waitUntilAllReady()
     }

@@ -13,7 +13,7 @@ struct Cluster: Sendable {
     /// For the script `up`.
     let option: String
     /// The other nodes are workers.
-    let servers: Int
+    private(set) var servers: Int
     /// Whether `kill` loses what a machine has not synced.
     let hasLoopDisks: Bool
 
@@ -37,6 +37,9 @@ struct Cluster: Sendable {
     /// The same, to reboot.
     static let rebooted = Cluster(
         of: 3, in: "rebooted", networks: ["172.30.104"], option: "--installed")
+    /// The same, to move, remove and restore.
+    static let returning = Cluster(
+        of: 3, in: "returning", networks: ["172.30.181"], option: "--installed")
     /// The same, with the CSI test driver.
     static let installedStorage = Cluster(
         of: 3, in: "disks", networks: ["172.30.105"], option: "--installed")
@@ -46,6 +49,9 @@ struct Cluster: Sendable {
     /// The same with a fourth node, to change who stores.
     static let maintained = Cluster(
         of: 4, in: "maintained", networks: ["172.30.107"], option: "--installed")
+    /// The same, for ReadWriteMany volumes.
+    static let sharing = Cluster(
+        of: 4, in: "sharing", networks: ["172.30.141"], option: "--installed")
     /// The same, to break their storage.
     static let repaired = Cluster(
         of: 4, in: "repaired", networks: ["172.30.109"], option: "--installed")
@@ -57,6 +63,9 @@ struct Cluster: Sendable {
     /// An installed server and two workers.
     static let withWorkers = Cluster(
         of: 3, in: "workers", networks: ["172.30.113"], option: "--installed", servers: 1)
+    /// The same, to lose that server.
+    static let oneServer = Cluster(
+        of: 3, in: "one-server", networks: ["172.30.171"], option: "--installed", servers: 1)
     /// Three installed servers and a worker, for clients that keep their connections.
     static let connected = Cluster(
         of: 4, in: "connected", networks: ["172.30.114"], option: "--installed", servers: 3)
@@ -95,6 +104,17 @@ struct Cluster: Sendable {
 
     static func inLane(_ lane: Int) -> Cluster {
         Cluster(of: 3, in: "lane-\(lane)", networks: ["172.30.\(200 + lane)"])
+    }
+
+    /// Of the nodes after the first.
+    enum Role: CaseIterable { case server, worker }
+
+    var role: Role { servers == 1 ? .worker : .server }
+
+    func with(_ role: Role) -> Cluster {
+        var cluster = self
+        cluster.servers = role == .worker ? 1 : names.count
+        return cluster
     }
 
     private init(
@@ -223,7 +243,11 @@ struct Cluster: Sendable {
     struct Status: Decodable, Sendable {
         struct Raft: Decodable, Sendable {
             let leader: String?
+            /// The one that feeds a worker.
+            let server: String?
             let role: String
+
+            var isConnected: Bool { leader != nil || server != nil }
         }
         struct Mesh: Decodable, Sendable {
             let datagramsDropped: Int
@@ -257,7 +281,7 @@ struct Cluster: Sendable {
         }
         try await eventually("\(name) has a new daemon") {
             guard let new = try machine(name).daemonPID, new != daemon else { return false }
-            return try await status(of: name).raft.leader != nil
+            return try await status(of: name).raft.isConnected
         }
         try await waitUntilAllReady()
     }

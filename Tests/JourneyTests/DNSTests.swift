@@ -161,11 +161,13 @@ extension JourneyTests {
                 """,
             ]).start()
             defer { _ = FileManager.default.createFile(atPath: stop, contents: nil) }
+            async let holder = shell("until pgrep --exact podmesh-dns; do sleep 0.1; done")
             for pause in [Duration.zero, .seconds(2)] {
                 try await cluster.restartDaemonInOrder(of: node, after: pause)
             }
             _ = FileManager.default.createFile(atPath: stop, contents: nil)
             #expect(Set(await lookups.result().lines) == ["10.96.0.1"])
+            #expect(try await !holder.isEmpty)
             #expect(try await shell("pgrep --exact podmesh-dns || true").isEmpty)
         }
 

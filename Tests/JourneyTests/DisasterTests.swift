@@ -145,8 +145,9 @@ extension JourneyTests {
             try await cluster.waitForDoctor(on: "machine-1", saying: "waiting for node machine-3")
             try await cluster.followBackupGuide(
                 "kubectl delete node", ["OLD-NAME": "machine-1 machine-3"])
-            try await cluster.waitForEvent(
-                "FailedMount", saying: "\"db\" is waiting to be restored")
+            // The kubelet says so, or the scheduler if machine-2 has joined after its lease's end.
+            try await cluster.waitUntil(
+                "kubectl events --for pod/db-0 | grep '\"db\" is waiting to be restored'")
             for node in 1...3 { try await run("podmesh storage enable --size 2Gi", on: node) }
             try await cluster.waitUntil(
                 within: .seconds(400), "kubectl wait --for condition=Ready pod/db-0 pod/files-0")

@@ -124,7 +124,9 @@ extension JourneyTests {
             try await cluster.waitForEvent("FailedMount", saying: "if its data may go, run")
             try await cluster.onHost("head -c 99999 \(disk) | grep -a data; \(write) </dev/zero")
             try await first
-            try await cluster.run("ls /data/file /data/lost+found", using: "disk", on: "machine-1")
+            try await cluster.run(
+                "ls /data/file /data/lost+found && grep ^\(disk) /proc/mounts", using: "disk",
+                on: "machine-1")
             try await cluster.shell("machine-1", "! grep '^\(disk) ' /proc/mounts")
         }
 

@@ -96,29 +96,6 @@ extension JourneyTests {
             try await cluster.waitUntil("! curl --noproxy '*' \(free)")
         }
 
-        /// Traefik's, without their schemas.
-        private func createCRDs() async throws {
-            for kind in [
-                "IngressRoute", "IngressRouteTCP", "IngressRouteUDP", "Middleware", "MiddlewareTCP",
-                "ServersTransport", "ServersTransportTCP", "TLSOption", "TLSStore",
-                "TraefikService",
-            ] {
-                try await cluster.apply(
-                    """
-                    apiVersion: apiextensions.k8s.io/v1
-                    kind: CustomResourceDefinition
-                    metadata: {name: \(kind.lowercased())s.traefik.io}
-                    spec:
-                      group: traefik.io
-                      scope: Namespaced
-                      names: {kind: \(kind), plural: \(kind.lowercased())s}
-                      versions: [{name: v1alpha1, served: true, storage: true, schema: {
-                        openAPIV3Schema: {type: object,
-                          x-kubernetes-preserve-unknown-fields: true}}}]
-                    """)
-            }
-        }
-
         @Test func `a Middleware and an IngressRoute work, and see the client's address`()
             async throws
         {
@@ -126,11 +103,10 @@ extension JourneyTests {
             let annotation = "traefik.ingress.kubernetes.io/router.middlewares"
             try await cluster.change(
                 "annotate", "ingress/hello", "\(annotation)=default-host@kubernetescrd")
-            try await cluster.waitForEvent("MiddlewareNotFound", saying: "install its CRDs")
+            try await cluster.waitForEvent("MiddlewareNotFound", saying: "create it, or correct")
             try await cluster.configure(
                 "machine-2",
                 adding: "traefik: {ports: {extra: 8080}, arguments: [--metrics.prometheus=true]}")
-            try await createCRDs()
             try await cluster.apply(
                 """
                 apiVersion: traefik.io/v1alpha1

@@ -90,17 +90,20 @@ extension JourneyTests {
             try await cluster.waitForDoctor(on: "machine-2", saying: "ok       peers")
         }
 
-        @Test func `the tunnel, bridge, DNS and kubeconfig follow a new address and configuration`()
+        @Test func `the tunnel, bridge, DNS and kubeconfig follow a new address and settings`()
             async throws
         {
             for node in cluster.names {
                 try await cluster.configure(node, adding: "network: {alwaysTunnel: true}")
             }
             let (old, new) = (cluster.address(of: "machine-2"), "\(cluster.networks[0]).22")
-            try await cluster.shell(
-                "machine-2",
-                "podmesh kubeconfig | sed '/server:/s|//.*:|//\(old):|' >/etc/podmesh/kubeconfig"
-            )
+            var kubeconfig = "$KUBECONFIG"
+            if cluster.role == .server {
+                kubeconfig = cluster.path("/etc/podmesh/kubeconfig", on: "machine-2")
+                let edit = "sed '/server:/s|//.*:|//\(old):|'"
+                try await cluster.shell(
+                    "machine-2", "podmesh kubeconfig | \(edit) >/etc/podmesh/kubeconfig")
+            }
             try await cluster.whileDaemonIsKilled(
                 on: "machine-2",
                 """
@@ -111,8 +114,7 @@ extension JourneyTests {
                 """)
             try await cluster.waitUntil(
                 """
-                kubectl --kubeconfig \(cluster.path("/etc/podmesh/kubeconfig", on: "machine-2")) \
-                    --request-timeout 3s get nodes
+                kubectl --kubeconfig \(kubeconfig) --request-timeout 3s get nodes
                 kubectl exec open -- timeout 2 wget -O- far/hostname
                 """)
             try await cluster.shell("machine-2", "ip link show pods0 && ! ip link show podmesh0")

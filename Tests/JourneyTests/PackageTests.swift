@@ -65,8 +65,11 @@ extension JourneyTests {
                 let report = try await shell(machine, "podmesh doctor --output json").output
                 let checks = try JSONDecoder().decode(
                     [[String: String]].self, from: Data(report.utf8))
-                // Only the lack of systemd is worth a warning.
-                let unusual = checks.filter { $0["status"] != "ok" }.map { $0["check"] }
+                // Only the lack of systemd is worth a warning, and that of Traefik's image.
+                let traefik =
+                    "Service kube-system/traefik is not served: no Ready node has a ready endpoint"
+                let unusual = checks.filter { $0["status"] != "ok" && $0["message"] != traefik }
+                    .map { $0["check"] }
                 #expect(unusual == ["service"], "\(report)")
             }
             let versions = try await shell("machine-3", "nft --version; containerd --version")
@@ -170,13 +173,15 @@ extension JourneyTests {
             try await shell(last, "cp /etc/podmesh/kubeconfig /run/podmesh/state")
             try await shell(others[0], "touch /var/lib/podmesh/volumes/data; ! podmesh reset")
             let processes = "pgrep --list-full --full '^[^ ]*(podmesh|shim|httpd|pause)'"
+            let mounts = "grep 'lib/podmesh\\|podmesh/containerd\\|netns/cni' /proc/mounts"
+            let cgroups = "find /sys/fs/cgroup -name 'kubepods*' | grep ."
             let network = """
                 network=$(ip link && ip route && nft list tables && iptables-save)
                 echo "$network" | grep -i 'podmesh\\|10.244'
                 """
             for machine in others {
                 let options = machine == others[1] ? "--delete-volumes" : ""
-                try await shell(machine, "\(processes); \(network)")
+                try await shell(machine, "\(processes); \(network); \(mounts); \(cgroups)")
                 // The second must wait until the first has ceased to be a voter.
                 try await eventually("\(machine) is reset") {
                     try await shell(machine, "echo y | podmesh reset \(options)").succeeded
@@ -186,8 +191,8 @@ extension JourneyTests {
                     """
                     \(processes) || true
                     \(network) || true
-                    grep 'lib/podmesh\\|podmesh/containerd\\|netns/cni' /proc/mounts || true
-                    find /sys/fs/cgroup -name 'kubepods*'
+                    \(mounts) || true
+                    \(cgroups) || true
                     find /var/lib/podmesh /var/log/pods -type f ! -name lock ! -name '*.tar.gz' \
                         \(options.isEmpty ? "! -path '*/backups/*'" : "")
                     """)

@@ -3,7 +3,7 @@ import Testing
 
 extension JourneyTests {
     @Suite(.serialized, .running(.rebooted)) struct Reboots {
-        let cluster = Cluster.rebooted
+        var cluster = Cluster.rebooted
 
         @Test func `reboots in turn cost no request, no name and no spread`() async throws {
             try await cluster.settle()

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension JourneyTests {
-    /// The three servers and the worker of a young cluster lose power, and one server boots.
+    /// The three servers of a young cluster lose power, and one boots. Its worker runs on.
     @Suite(.serialized, .running(.recovered)) struct Recovery {
         let cluster = Cluster.recovered
 
@@ -45,16 +45,25 @@ extension JourneyTests {
             let total = try await cluster.onHost("kubectl get secrets -A -o name").lines.count
             try await expectRejection(on: "machine-2", saying: "it has a quorum")
             try await expectRejectionWithWrongClock()
-            for node in cluster.names { try await cluster.perform("kill", node) }
+            try await cluster.onHost(
+                """
+                kubectl run till --image busybox \
+                    --overrides '{"spec": {"nodeName": "machine-4"}}' -- sleep 3600
+                kubectl wait --for condition=Ready pod/till --timeout 90s
+                kubectl exec till -- touch /mark
+                """)
+            for node in cluster.names.prefix(3) { try await cluster.perform("kill", node) }
             try await cluster.perform("start", "machine-2")
             try await eventually("its daemon runs") {
                 try await cluster.status(of: "machine-2").raft.leader == nil
             }
             try await cluster.shell("machine-2", "podmesh snapshot save /var/lib/last.snapshot")
             try await expectRejection(on: "machine-2", saying: "secrets: \(total)\n")
-            try await expectRejection(on: "machine-2", saying: "machine-1, machine-3, machine-4.")
+            try await expectRejection(on: "machine-2", saying: "reset: machine-1, machine-3.")
             let done = try await cluster.shell("machine-2", "echo y | podmesh recover")
             #expect(done.errors.contains("podmesh token create --worker"), "\(done)")
+            #expect(done.errors.contains("with their containers: machine-4."), "\(done)")
+            try await expectWorker()
             #expect(try await secretCount(through: "machine-2") == 10)
             let join = try await cluster.shell("machine-2", "podmesh recover").trimmed
             // Earlier snapshots open without the old state, and there is a new one.
@@ -82,6 +91,7 @@ extension JourneyTests {
 
             // The backup that was saved without a quorum has them too.
             try await cluster.onHost("kubectl delete secrets --all")
+            try await cluster.perform("kill", "machine-1")
             try await cluster.shell(
                 "machine-2",
                 """
@@ -91,6 +101,24 @@ extension JourneyTests {
                 podmesh up
                 """)
             #expect(try await secretCount(through: "machine-2") == 10)
+            try await expectWorker()
+        }
+
+        /// It has its container still, and serves what is written from now on.
+        private func expectWorker() async throws {
+            let kubectl = "kubectl --server https://\(cluster.address(of: "machine-2")):6443"
+            let address = try await cluster.onHost(
+                "\(kubectl) expose pod till --port 80 --output 'jsonpath={.spec.clusterIP}'"
+            ).trimmed
+            try await eventually("the worker resolves the new Service") {
+                try await cluster.dig("machine-4", ["till.default.svc.cluster.local"]) == [address]
+            }
+            try await cluster.waitUntil(
+                """
+                \(kubectl) get node machine-4 | grep -w Ready
+                \(kubectl) exec till -- test -e /mark
+                """)
+            try await cluster.onHost("\(kubectl) delete service till")
         }
     }
 }

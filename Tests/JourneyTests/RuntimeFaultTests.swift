@@ -145,10 +145,13 @@ extension JourneyTests {
             try await signalRuntime("STOP")
             do {
                 try await deploy("later", replicas: 1)
-                // A probe that gets no answer in time has failed, three times.
-                try await eventually(within: .seconds(20), "the Pods are not ready") {
-                    try await cluster.pods("app=steady").allSatisfy { !$0.isRunning }
+                try await eventually("more probes than their threshold got no response") {
+                    let counts = try await cluster.kubectl(
+                        "get", "events", "--output=jsonpath={.items[*].count}",
+                        "--field-selector=reason=Unhealthy,involvedObject.name=\(before[0].name)")
+                    return counts.output.split(separator: " ").contains { Int($0) ?? 0 > 3 }
                 }
+                #expect(try await cluster.pods("app=steady").allSatisfy { $0.isRunning })
                 #expect(try await cluster.readiness()[machine] == "True")
             } catch {
                 try await signalRuntime("CONT")

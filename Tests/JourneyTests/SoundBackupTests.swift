@@ -16,6 +16,8 @@ extension JourneyTests {
         @Test(arguments: ["sqlite", "pause", "missing_disk", "damage", "namespace", "copies"])
         func `the data comes back`(check: String) async throws { try await Self.run(check) }
 
+        @Test func `a worker's data comes back`() async throws { try await Self.run("worker") }
+
         /// Only `test --all` runs these. They need micromamba.
         @Suite struct Slow {
             @Test(arguments: [
@@ -26,7 +28,20 @@ extension JourneyTests {
                 try await SoundBackups.run(check, ["BACKUP_RUNS": "20"])
             }
 
-            @Test(arguments: ["sqlite", "damage", "passwords", "lost_metadata"])
+            @Test(arguments: [
+                "sqlite", "postgres", "scattered_writes", "pause", "missing_disk", "namespace",
+                "full_disk",
+            ])
+            func `also on a worker`(check: String) async throws {
+                try await SoundBackups.run(check, ["PVC_ROLE": "worker"])
+            }
+
+            @Test(arguments: ["worker_files", "worker_damage", "worker_outages", "worker_disaster"])
+            func `also between a server and a worker`(check: String) async throws {
+                try await SoundBackups.run(check)
+            }
+
+            @Test(arguments: ["sqlite", "damage", "passwords", "lost_metadata", "worker_damage"])
             func `also with a current restic`(check: String) async throws {
                 try await SoundBackups.run(check, ["NEWER_RESTIC": "1"])
             }

@@ -38,6 +38,11 @@ extension JourneyTests {
             _ = try await cluster.runningContainers("app=\(name)", count: 1)
         }
 
+        private func check(_ name: String) async throws {
+            let server = try #require(try cluster.machine("machine-1").pid)
+            try await cluster.onHost("python3 \(clients)/worker_traffic.py \(name) \(server)")
+        }
+
         private func found(_ texts: [String], inDaemonOf node: String) async throws -> [String] {
             let words = texts.map { "'\($0)'" }.joined(separator: " ")
             return try await cluster.shell(
@@ -95,7 +100,7 @@ extension JourneyTests {
             _ = try await cluster.runningContainers("app=db", count: 1)
             let export = try await cluster.inside(
                 "machine-1", "podmesh", "storage", "export", "data-db-0", "/run/db.tar")
-            #expect(export.errors.contains("the PVC is on worker machine-"), "\(export)")
+            #expect(export.errors.contains("Pod db-0 uses the PVC"), "\(export)")
             try await cluster.onHost(
                 "kubectl uncordon machine-1; kubectl delete statefulset,pvc --all")
             try await cluster.waitUntil(#"left=$(kubectl get pv --output name); test -z "$left""#)
@@ -180,6 +185,21 @@ extension JourneyTests {
                     --token \(token)
                 """)
             #expect(joined.errors.contains(error), "\(joined)")
+        }
+
+        @Test func `its kubelet port serves whom a server authorizes`() async throws {
+            try await check("scrape")
+        }
+
+        @Test(.needsTraefik) func `traffic arrives, or doctor gives a remedy that works`()
+            async throws
+        {
+            try await run("shop", on: "machine-2")
+            try await check("traffic")
+        }
+
+        @Test func `its DNS follows the cluster's fixed names`() async throws {
+            try await check("names")
         }
 
         @Test func `it cannot open a snapshot`() async throws {

@@ -16,7 +16,8 @@ RULES = [
     "mutatingwebhookconfiguration/labels", "validatingwebhookconfiguration/colours",
     "validatingwebhookconfiguration/nobody", "mutatingwebhookconfiguration/scale",
     "validatingwebhookconfiguration/attach", "validatingadmissionpolicy/replicas",
-    "validatingadmissionpolicybinding/replicas"]
+    "validatingadmissionpolicybinding/replicas", "validatingadmissionpolicy/rule",
+    "validatingadmissionpolicybinding/rule"]
 kubectl = Kubectl(SPACE)
 
 
@@ -162,6 +163,49 @@ def a_policy_changes_what_is_written():
     kubectl("patch", "configmap", "team", "--type=json", "--patch",
             '[{"op":"remove","path":"/data/name"}]', code=1,
             err="policy 'team' with binding 'team' denied request: .*no such key: name")
+
+
+def require(expression, resource, operation="CREATE"):
+    """Replaces the policy `rule`."""
+    policy = {
+        "matchConstraints": {"namespaceSelector": HERE, "resourceRules": [{
+            "apiGroups": [""], "apiVersions": ["v1"], "operations": [operation],
+            "resources": [resource]}]},
+        "validations": [{"expression": expression}]}
+    binding = {"policyName": "rule", "validationActions": ["Deny"]}
+    for kind, spec in [("Policy", policy), ("PolicyBinding", binding)]:
+        kubectl("apply", "--filename", "-", stdin=json.dumps({
+            "apiVersion": GROUP, "kind": f"ValidatingAdmission{kind}",
+            "metadata": {"name": "rule"}, "spec": spec}))
+
+
+@check
+def a_controller_is_no_administrator():
+    require("!object.spec.?hostPID.orValue(false) || 'system:masters' in request.userInfo.groups",
+            "pods")
+    host = deployment("host", replicas=1)
+    host["spec"]["template"]["spec"]["hostPID"] = True
+    kubectl("create", "--filename", "-", stdin=json.dumps(host))
+    kubectl("wait", "--for=condition=ReplicaFailure", "deployment/host", "--timeout=60s")
+    kubectl("get", "deployment/host", "--output=json", out="binding 'rule' denied request")
+    kubectl("delete", "deployment/host", "--cascade=foreground")
+
+
+@check
+def a_policy_limits_tokens():
+    require("object.spec.expirationSeconds <= 7200", "serviceaccounts/token")
+    kubectl("create", "token", "default", "--duration=8760h", code=1, err="denied request")
+    kubectl("create", "token", "default", out="eyJ")
+
+
+@check
+def a_policy_forbids_forced_deletions():
+    kubectl("create", "--filename", "-", stdin=json.dumps(deployment("forced", replicas=1)))
+    kubectl("wait", "--for=condition=Available", "deployment/forced", "--timeout=60s")
+    require("request.options.?gracePeriodSeconds.orValue(1) != 0 || "
+            "'system:nodes' in request.userInfo.groups", "pods", "DELETE")
+    kubectl("delete", "pods", "--selector=app=forced", "--force", code=1, err="denied request")
+    kubectl("delete", "pods", "--selector=app=forced", "--grace-period=1", out="deleted")
 
 
 @check

@@ -196,6 +196,9 @@ def creating_of_all_kinds():
         words = [word.strip("'") for word in re.findall(r"'[^']*'|\S*'[^']*'|\S+", line)]
         words = [word.replace("='", "=") for word in words]
         kubectl("create", *words, out=" created\n")
+    nightly = {"schedule": "30 2 * * *", "timeZone": "Europe/Berlin", "suspend": True}
+    kubectl("patch", "cronjob/k1", "--patch", json.dumps({"spec": nightly}),
+            err="Warning: spec.schedule: .* is skipped and .* happens twice")
     kubectl("create", "configmap", "c1", code=1, err='configmaps "c1" already exists')
     kubectl("create", "configmap", "Bad", code=1, err=r"is invalid: metadata.name: Invalid value")
     token = kubectl("create", "token", "robot").strip()

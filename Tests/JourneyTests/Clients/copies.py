@@ -27,7 +27,11 @@ def has_the_name(machine):
     members = json.loads(FIRST.run("podmesh members --output json"))
     seen = next(one for one in members if one["name"] == ORIGINAL.name)
     expect(seen["status"] == "alive" and machine.record()["address"] in seen["address"], seen)
-    return kubectl(machine, "label", "node", ORIGINAL.name, f"at={machine.name}", "--overwrite")
+    address = f"--for=jsonpath={{.status.addresses[0].address}}={machine.record()['address']}"
+    for condition in address, "--for=condition=Ready":
+        expect(kubectl(FIRST, "wait", "node", ORIGINAL.name, condition, "--timeout=0"), condition)
+    server = FIRST if seen["role"] == "worker" else machine
+    return kubectl(server, "label", "node", ORIGINAL.name, f"at={machine.name}", "--overwrite")
 
 
 def copy_the_disk():
@@ -45,17 +49,24 @@ def copy_the_disk():
     eventually("the original is back", lambda: has_the_name(ORIGINAL))
 
 
+def fails(command, saying):
+    text = COPY.run(f"! timeout 30 podmesh {command} 2>&1")
+    expect(saying in text, text)
+
+
 @check
 def the_copy_of_a_machine_that_runs_is_refused():
     copy_the_disk()
-    done = subprocess.run(COPY.line("timeout 30 podmesh run"), capture_output=True, text=True)
-    expect(done.returncode != 0 and "already has this name" in done.stderr, done)
+    fails("run", "a copy of node machine-2")
     eventually("the original goes on", lambda: has_the_name(ORIGINAL))
 
 
 @check
-def the_copy_of_a_machine_that_is_gone_takes_its_place():
+def the_copy_of_a_machine_that_is_gone_takes_its_place_only_on_request():
     script("kill", ORIGINAL)
+    for command in "run", "doctor":
+        fails(command, 'run "podmesh take-over"')
+    COPY.run("podmesh take-over")
     COPY.serve("podmesh run")
     eventually("the copy serves at its own address", lambda: has_the_name(COPY))
 

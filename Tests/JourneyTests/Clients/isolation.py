@@ -123,6 +123,7 @@ def groups_of_the_image_are_left_out():
 
 @check
 def everything_goes():
+    expect("/podmesh/pods/" in MACHINE.run("cat /proc/mounts"), "no Pod has a mount")
     end()
     kubectl("delete", "runtimeclass", "older")
     eventually("no mount is left", lambda: "/podmesh/pods/" not in MACHINE.run("cat /proc/mounts"))

@@ -43,6 +43,7 @@ spec:
               if [ ! -d $PGDATA ]; then
                 initdb --username postgres --auth trust
                 echo 'host all all all trust' >>$PGDATA/pg_hba.conf
+                initdb --sync-only
               fi
               chmod 700 $PGDATA
               exec postgres -h 0.0.0.0 -k /tmp

@@ -3,7 +3,7 @@
 
 # What Debian's installer adds to the packages of standard priority, and what the tests use.
 vm_packages=linux-image-cloud-amd64,apparmor,openssh-server,nfs-common,wireguard-tools
-vm_packages=$vm_packages,ceph-mon,ceph-osd,e2fsprogs,restic
+vm_packages=$vm_packages,ceph-mon,ceph-osd,ceph-mds,e2fsprogs,restic
 vm_variant=standard
 vm_setup=true
 

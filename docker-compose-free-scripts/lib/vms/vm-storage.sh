@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2016 # Variables are set by test-vms, or on the VMs.
-# test-vms --storage: replicated storage with the kernel's client, on two versions of Ceph.
+# test-vms --storage: replicated storage with the kernel's clients, on two versions of Ceph.
 # Only vm-3 stores: three emulated storage nodes need more than two cores even when idle.
 
 in_store() { kubectl exec store-0 -- sh -ec "$1"; }
@@ -74,14 +74,18 @@ test_storage() {
     # With a third of two cores, rbd exceeds its time limit beside restic.
     renice_vm 3 -10
     test_backup
+    deploy_sharers
+    test_sharing
     renice_vm 3 0
 
     expect "vm-2 has mapped the volume" on 2 'ls /dev/rbd[0-9]*'
     ip link set tap2 nomaster
     await "the volume follows its Pod out of a partition" has_store_on vm-1
+    await "the lock of vm-2 is released" take_lock 1 true
     ip link set tap2 master vms
     rm -f "/run/podmesh-vms-$$-$network.12"
     await "the blocklisted client is unmapped" on 2 '! ls /dev/rbd[0-9]*'
+    await "vm-2 mounts CephFS anew" in_sharer 2 'echo back | dd of=/part/second conv=fsync'
     kubectl cordon vm-2
 
     test_reboot 1
@@ -94,4 +98,5 @@ test_storage() {
     each boot
     await "both writes survive a power cut of all nodes" \
         in_store 'grep kept /data/file; grep twice /data/second'
+    await "so do those to CephFS" in_sharer 2 'grep shared /part/file; grep back /part/second'
 }

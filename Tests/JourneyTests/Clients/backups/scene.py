@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import textwrap
 import uuid
 from pathlib import Path
@@ -17,6 +18,11 @@ STATE = Path(os.environ["PODMESH_STATE"])
 # Where the machines see STATE.
 SHARED = "/run/podmesh/state"
 NODE, SPARE = "machine-1", "machine-2"
+ON_WORKER = os.environ.get("PVC_ROLE") == "worker" or sys.argv[-1].startswith("worker")
+# The node of the PVC.
+HOME = SPARE if ON_WORKER else NODE
+BACK_UP = "podmesh backup now --pvc data"
+IDLE = ["sh", "-c", "echo ready; sleep 9999"]
 # It is not UTF-8.
 PASSWORD = b"caf\xe9\n"
 kubectl = Kubectl("default")
@@ -49,7 +55,7 @@ def configure(**settings):
     Kubectl("kube-system")("patch", "configmap", "podmesh-settings", "--patch", patch)
 
 
-def manifests(command, node=NODE, **fields):
+def manifests(command, node=HOME, **fields):
     """The PVC `data`, and the StatefulSet `app` with the host's programs."""
     annotations = {"volume.kubernetes.io/selected-node": node, "note": "kept"}
     container = {
@@ -101,7 +107,7 @@ def wait_for_event(text):
     eventually(text, lambda: text in kubectl("get", "events"), within=120)
 
 
-def directory(claim="data", node=NODE):
+def directory(claim="data", node=HOME):
     """Where the host sees a PVC."""
     name = kubectl.get("pvc", claim)["spec"]["volumeName"]
     return STATE / "machines" / node / "disk/var/lib/podmesh/volumes" / name
@@ -117,6 +123,26 @@ def restored_copy():
     return directory("copy")
 
 
+def spoil_largest_pack(scene):
+    pack = max(scene.repository.glob("data/*/*"), key=lambda path: path.stat().st_size)
+    with pack.open("r+b") as file:
+        file.seek(1_050_000)
+        file.write(b"broken")
+
+
+def contents(volume):
+    return {path.name: path.read_bytes() for path in volume.glob("file*")}
+
+
+def reset_spare():
+    shell("podmesh reset --yes --force; rm -f /etc/podmesh/config.yaml*", SPARE)
+
+
+def join_spare():
+    command = "podmesh token create --worker" if ON_WORKER else "podmesh up"
+    shell(shell(f"{command} | grep -- --join").splitlines()[-1], SPARE)
+
+
 class Scene:
     def __init__(self):
         name = f"backups-{uuid.uuid4().hex[:6]}"
@@ -128,6 +154,9 @@ class Scene:
         (self.credentials / "RESTIC_PASSWORD").write_bytes(PASSWORD)
 
     def __enter__(self):
+        if ON_WORKER != ("podmesh.io/worker" in kubectl.get("node", SPARE)["metadata"]["labels"]):
+            reset_spare()
+            join_spare()
         if "NEWER_RESTIC" in os.environ:
             shutil.copy(conda("restic=0.18.1", "restic"), self.home)
             shell(f"mount --bind {self.inside}/restic /usr/bin/restic")

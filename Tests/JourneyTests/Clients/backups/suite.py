@@ -1,4 +1,4 @@
-"""Backups of local PVCs on two installed servers, judged by the data that comes back."""
+"""Backups of local PVCs on two installed nodes, judged by the data that comes back."""
 
 import json
 import os
@@ -8,31 +8,37 @@ import time
 from contextlib import closing
 from itertools import pairwise
 
+import workers
 from checks import check, equal, eventually, expect, run
 from kubectl import Kubectl
 from machines import Machine
 from scene import (
+    BACK_UP,
+    HOME,
+    IDLE,
     NODE,
     PASSWORD,
     SPARE,
     Scene,
     conda,
     configure,
+    contents,
     deploy,
     directory,
+    join_spare,
     kubectl,
     listing,
     manifests,
+    reset_spare,
     restored_copy,
     scale,
     script,
     shell,
+    spoil_largest_pack,
     wait_for_event,
 )
 
-BACK_UP = "podmesh backup now --pvc data"
 PYTHON = ["/usr/bin/python3", "-uc"]
-IDLE = ["sh", "-c", "echo ready; sleep 9999"]
 # 100 MB in WAL mode, ten commits a second, and a checkpoint every few seconds.
 SQLITE = """
 import random, sqlite3, time
@@ -127,16 +133,18 @@ def scattered_writes():
 
 def during_pause(script):
     """`thawed` waits for the end of the pause."""
-    shell(f"""daemon=$(pgrep --full '^podmesh run')
-        {BACK_UP} >/dev/null 2>&1 &
+    backup = subprocess.Popen(Machine(NODE).line(f"{BACK_UP} >/dev/null 2>&1"))
+    steps = f"""daemon=$(pgrep --full '^podmesh run')
         until read -r uid </run/podmesh/backup/paused; [ "$uid" ]; do sleep 0.01; done 2>/dev/null
         cd /sys/fs/cgroup
         state="freezer/*/*/*$uid/freezer.state */*/*$uid/cgroup.events"
         frozen="grep -qsE 'FROZEN|frozen 1' $state"
         thawed() {{ timeout 30 sh -c "while $frozen; do sleep 0.1; done"; }}
         until eval "$frozen"; do :; done
-        {script}
-        wait; podmesh up""")
+        {script}"""
+    shell(steps, HOME)
+    backup.wait(400)
+    shell("podmesh up", HOME)
 
 
 @check
@@ -177,11 +185,15 @@ def missing_disk():
         first_stamp = stamp.read_text()
         away = volume.rename(volume.with_name("away"))
         # Neither a container's restart nor a boot creates it again.
-        shell("pkill -KILL --full '^sleep 9999'")
+        shell("pkill -KILL --full '^sleep 9999'", HOME)
         wait_for_event(f"{volume.name} is missing")
-        script("kill", NODE)
-        script("start", NODE)
+        script("kill", HOME)
+        script("start", HOME)
         wait_for_event("FailedMount")
+        advice = [
+            e["message"] for e in kubectl.get("events")["items"] if "is missing" in e["message"]
+        ]
+        expect(advice and all(text.endswith('podmesh.io/created-"') for text in advice), advice)
         # As where the volume has a disk of its own.
         volume.mkdir()
         shell(BACK_UP, fails=True, says="unknown, empty directory")
@@ -201,17 +213,6 @@ def missing_disk():
         shell("podmesh backup restore --pvc data --yes")
         metadata = kubectl.get("pvc", "data")["metadata"]
         equal((metadata["labels"], metadata["annotations"]["note"]), ({"app": "app"}, "kept"))
-
-
-def spoil_largest_pack(scene):
-    pack = max(scene.repository.glob("data/*/*"), key=lambda path: path.stat().st_size)
-    with pack.open("r+b") as file:
-        file.seek(1_050_000)
-        file.write(b"broken")
-
-
-def contents(volume):
-    return {path.name: path.read_bytes() for path in volume.glob("file*")}
 
 
 @check
@@ -281,10 +282,12 @@ def failed_removal():
         subprocess.run(["chattr", "+i", *snapshots.iterdir()], check=True)
         try:
             shell(forget, fails=True, says="remove")
+            shell("podmesh backup list", says="deletion is pending for 1 of its backups")
         finally:
             subprocess.run(["chattr", "-i", *snapshots.iterdir()], check=True)
         expect("default/data" in scene.restic("snapshots", "--no-lock"))
         shell(forget)
+        expect("pending" not in shell("podmesh backup list"))
         expect("default/data" not in scene.restic("snapshots", "--no-lock"))
 
 
@@ -293,20 +296,21 @@ def full_disk():
     with Scene() as scene:
         volumes = "/var/lib/podmesh/volumes"
         # Beyond the 256 MiB that a restore leaves free, it has room for the data only once.
-        shell(f"mkdir -p {volumes}; mount -t tmpfs -o size=286m small {volumes}")
+        shell(f"mkdir -p {volumes}; mount -t tmpfs -o size=286m small {volumes}", HOME)
         try:
             deploy("sh", "-c", "head -c 20000000 /dev/urandom >file; echo ready; sleep 9999")
             scale(0)
             shell(BACK_UP)
             digest = f"sha256sum {volumes}/*/file"
-            before = shell(digest)
-            shell(f"echo more | tee -a {volumes}/*/file; podmesh backup restore --pvc data --yes")
-            equal(shell(digest), before)
+            before = shell(digest, HOME)
+            shell(f"echo more | tee -a {volumes}/*/file", HOME)
+            shell("podmesh backup restore --pvc data --yes")
+            equal(shell(digest, HOME), before)
             spoil_largest_pack(scene)
-            shell("podmesh backup restore --pvc data --yes", fails=True, says="damaged")
-            equal(shell(digest), before)
+            shell("podmesh backup restore --pvc data --yes", fails=True, says="data is intact")
+            equal(shell(digest, HOME), before)
         finally:
-            shell(f"umount --lazy {volumes}")
+            shell(f"umount --lazy {volumes}", HOME)
 
 
 @check
@@ -385,14 +389,6 @@ def helm():
         kubectl("delete", "namespace", "shop")
 
 
-def reset_spare():
-    shell("podmesh reset --yes --force; rm -f /etc/podmesh/config.yaml*", SPARE)
-
-
-def join_spare():
-    shell(shell("podmesh up | grep -- --join").splitlines()[-1], SPARE)
-
-
 @check
 def copies():
     with Scene() as scene:
@@ -442,4 +438,6 @@ def restore_on_spare(scene):
     reset_spare()
 
 
+for each in workers.CHECKS:
+    check(each)
 run()

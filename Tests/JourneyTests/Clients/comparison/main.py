@@ -7,6 +7,7 @@ from collections import Counter
 
 import definitions
 import fields
+import mistakes
 import schemas
 import verbs
 from recording import Recording
@@ -54,7 +55,11 @@ def main(theirs, ours, certificate, key, *kinds):
         verbs.compare(pair)
         schemas.compare(pair)
         definitions.compare(pair)
-    fields.compare(pair, kinds)
+    if "mistakes" in kinds:
+        mistakes.compare(pair, set(kinds) - {"mistakes"})
+    else:
+        mistakes.compare(pair, kinds)
+        fields.compare(pair, kinds)
     version = pair.theirs.ask("GET", "/version").body["gitVersion"]
     print(f"\n{pair.outcomes.total():,} questions to podmesh and Kubernetes {version}")
     for aspect, count in pair.outcomes.most_common():

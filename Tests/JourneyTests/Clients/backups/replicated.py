@@ -1,0 +1,236 @@
+"""Backups, exports and class names of replicated volumes. Each check builds on those before it."""
+
+import json
+
+from checks import check, equal, eventually, expect, run
+from scene import IDLE, NODE, SPARE, Kubectl, Scene, kubectl, shell, wait_for_event
+from workers import replace_server
+
+RBD = "rbd --conf /var/lib/podmesh/ceph/ceph.conf"
+ENABLE = "podmesh storage enable"
+FILES = """
+    mkdir -p tree/empty; cd tree; head -c 3000000 /dev/urandom >random; echo text >file
+    ln file hard; ln -s /etc link; mkfifo pipe; chown 5:6 file; chmod 4750 file; sync random file
+"""
+FINGERPRINT = "cd tree; stat -c '%n %F %a %u:%g' *; stat -c '%h %Y' file; md5sum random file"
+shop = Kubectl("shop")
+
+
+def create(kind, name, spec):
+    manifest = {
+        "apiVersion": "v1",
+        "kind": kind,
+        "metadata": {"name": name},
+        "spec": spec,
+    }
+    shop("create", "--filename=-", stdin=json.dumps(manifest))
+
+
+def create_claim(name, size="64Mi", mode="ReadWriteMany"):
+    spec = {"accessModes": [mode], "resources": {"requests": {"storage": size}}}
+    create("PersistentVolumeClaim", name, spec | {"storageClassName": "longhorn"})
+
+
+def start(claim, node=SPARE, name=None):
+    container = {
+        "name": "main",
+        "image": "busybox",
+        "command": IDLE,
+        "workingDir": "/data",
+    }
+    spec = {
+        "nodeSelector": {"kubernetes.io/hostname": node},
+        "terminationGracePeriodSeconds": 1,
+        "containers": [container | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": claim}}],
+    }
+    create("Pod", name or claim, spec)
+    wait_for(name or claim)
+
+
+def wait_for(pod):
+    eventually(f"{pod} runs", lambda: inside(pod, "echo up"), within=400)
+
+
+def inside(pod, script, **expected):
+    return shop("exec", pod, "--", "sh", "-ec", script, timeout=400, **expected)
+
+
+def remove(*names):
+    shop("delete", "pod,pvc", "--ignore-not-found", *names, timeout=200)
+
+
+def podmesh(command, **expected):
+    return shell(f"cd {scene.inside}; podmesh {command} --namespace shop", **expected)
+
+
+def wait_for_pool(without):
+    eventually(
+        f"{without} is gone",
+        lambda: without not in shell(f"{RBD} ls --long"),
+        within=400,
+    )
+
+
+@check
+def class_names():
+    shell(f"{ENABLE} --class longhorn", fails=True, says="add --size")
+    shell(f"{ENABLE} --size 3Gi --class local", fails=True, says="another provisioner's")
+    shell(f"{ENABLE} --size 3Gi --class first --class second")
+    kubectl("get", "storageclass", "replicated", "first", "second")
+    kubectl("create", "namespace", "shop")
+    create_claim("data")
+    eventually("it waits", lambda: '"longhorn" not found' in shop("get", "events"))
+    shell(f"{ENABLE} --class Longhorn", fails=True, says="no valid name")
+    for node in [SPARE, NODE]:
+        shell(f"{ENABLE} --class longhorn", node)
+    start("data")
+    inside("data", FILES)
+
+
+@check
+def export_and_import():
+    start("data", NODE, "second")
+    # At any instant, `z` has as many lines as `a`, or one fewer.
+    loop = "until [ -e stop ]; do echo >>a; echo >>z; usleep 5000; done"
+    writer = shop.start("exec", "second", "--", "sh", "-ec", loop)
+    eventually("it writes", lambda: inside("data", "cat z"))
+    podmesh("storage export data data.tar")
+    podmesh("backup now --pvc data")
+    inside("data", "touch stop")
+    equal(writer.wait(), 0)
+    equal(inside("data", "ls .snap"), "")
+    podmesh("storage import data data.tar", fails=True, says="uses the PVC")
+    for name, mode in [("many", "ReadWriteMany"), ("once", "ReadWriteOnce")]:
+        create_claim(name, mode=mode)
+        podmesh(f"storage import {name} data.tar")
+        podmesh(f"storage import {name} data.tar", fails=True, says="has been used")
+    podmesh("backup restore --pvc data --as copy --yes")
+    for name in ["many", "once", "copy"]:
+        start(name)
+        equal(inside(name, FINGERPRINT), inside("data", FINGERPRINT))
+        first, last = map(int, inside(name, "stat -c %s a z").split())
+        expect(last > 0 and first - last in (0, 1), (first, last))
+    remove("many", "once", "copy", "second")
+
+
+@check
+def overwrite():
+    before = inside("data", FINGERPRINT)
+    inside("data", "rm tree/random; echo newer >newer")
+    shop("delete", "pod", "data")
+    pack = max(scene.repository.glob("data/*/*"), key=lambda path: path.stat().st_size)
+    sound = pack.read_bytes()
+    pack.write_bytes(sound[:100_000] + b"broken" + sound[100_006:])
+    podmesh("backup restore --pvc data --yes", fails=True, says="old data is intact")
+    podmesh("storage export data kept.tar")
+    shell(f"tar -xOf {scene.inside}/kept.tar ./newer", says="newer")
+    pack.write_bytes(sound)
+    podmesh("backup restore --pvc data --yes")
+    shell("podmesh backup check --read-data")
+    start("data")
+    equal(inside("data", f"test ! -e newer; {FINGERPRINT}"), before)
+
+
+@check
+def full_volume():
+    create_claim("full", "16Mi")
+    start("full")
+    fill = "for n in $(seq 500); do dd if=/dev/urandom of=$$-$n bs=1M count=1 conv=fsync; done"
+    inside("full", fill, code=1, err="uota exceeded")
+    before = inside("full", "md5sum *")
+    podmesh("backup now --pvc full")
+    shop("delete", "pod", "full")
+    podmesh("backup restore --pvc full --yes")
+    start("full")
+    equal(inside("full", "md5sum *"), before)
+    inside("full", fill, code=1, err="uota exceeded")
+    create_claim("ext4", "16Mi", "ReadWriteOnce")
+    podmesh("backup restore --pvc full --as ext4 --yes", fails=True, says="expand it first")
+    remove("full", "ext4")
+
+
+def interrupt_export(claim, signal):
+    """Signals the command once it has begun to write. The exit code goes to `cut.log`."""
+    shell(f"""
+        cd {scene.inside}; rm -f cut.*
+        (podmesh storage export -n shop {claim} cut.tar || echo "exit $?") >cut.log 2>&1 &
+        until [ -s cut.tar.part ] || [ -s cut.log ]; do sleep 0.02; done
+        pgrep -f '^podmesh storage export' >cut.pid; kill -{signal} $(cat cut.pid)
+        {RBD} ls --long | grep @export
+    """)
+
+
+def rewrite_during_export(mode):
+    """Twice the volume is more than the OSD has."""
+    create_claim("large", "1570Mi", mode)
+    start("large")
+    write = "dd if=/dev/urandom of=file bs=1M count=1480 conv=notrunc,fsync"
+    inside("large", write)
+    kubectl("delete", "events", "--all")
+    interrupt_export("large", "STOP")
+    inside("large", write)
+    inside("data", "date >probe; sync probe")
+    wait_for_event("SnapshotDropped")
+    shell(f"kill -CONT $(cat {scene.inside}/cut.pid)")
+    log = scene.home / "cut.log"
+    eventually("the export fails", lambda: "exit 1" in log.read_text(), within=200)
+    expect("snapshot was dropped" in log.read_text(), log.read_text())
+    equal(list(scene.home.glob("cut.tar*")), [])
+
+
+@check
+def image_snapshot_is_dropped():
+    rewrite_during_export("ReadWriteOnce")
+    remove("large")
+
+
+@check
+def directory_snapshot_is_dropped():
+    rewrite_during_export("ReadWriteMany")
+    equal(inside("large", "ls .snap"), "")
+
+
+@check
+def killed_export_is_swept():
+    interrupt_export("large", "KILL")
+    equal(inside("large", "ls .snap"), "export\n")
+    wait_for_pool(without="export")
+    equal(inside("large", "ls .snap"), "")
+    shell("! grep '[.]export' /proc/mounts")
+    remove("large")
+
+
+@check
+def namespace():
+    before = inside("data", FINGERPRINT)
+    shell("podmesh backup now")
+    kubectl("delete", "namespace", "shop", timeout=200)
+    wait_for_pool(without="cephfs-")
+    podmesh("backup restore --yes")
+    wait_for("data")
+    equal(inside("data", FINGERPRINT), before)
+
+
+@check
+def disaster():
+    before = inside("data", FINGERPRINT)
+    shop("delete", "pod", "data")
+    shell("podmesh backup now")
+    replace_server(lambda: scene.follow("--cluster --repository", "--yes"))
+    shell(f"{ENABLE} --size 3Gi")
+    start("data")
+    equal(inside("data", FINGERPRINT), before)
+    create_claim("new", mode="ReadWriteOnce")
+    start("new")
+
+
+try:
+    with Scene() as scene:
+        try:
+            run()
+        finally:
+            kubectl("delete", "namespace", "shop", "--ignore-not-found", timeout=400)
+finally:
+    # The other suites of this cluster expect no replicated storage.
+    replace_server(lambda: shell("podmesh up"))

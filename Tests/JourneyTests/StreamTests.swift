@@ -1,0 +1,7 @@
+import Testing
+
+extension JourneyTests.RuntimeFaults {
+    @Test func `streams wait for a slow reader`() async throws {
+        try await cluster.passChecks(of: "streams")
+    }
+}
