@@ -144,14 +144,17 @@ extension JourneyTests {
         }
 
         @Test func `no lookup fails while the daemon restarts`() async throws {
-            // Twenty a second, of which none is repeated.
+            // Twenty a second, of which none is repeated. dig sets SO_REUSEPORT, so the kernel may
+            // give two of them one UDP port, and both responses to one. So each names its own.
             let stop = "\(cluster.folder)/work/stop-lookups"
             try? FileManager.default.removeItem(atPath: stop)
             let lookups = try Command(arguments: [
                 "sh", "-c",
                 """
+                port=20000
                 until [ -e \(stop) ]; do
-                    for transport in +notcp +tcp; do
+                    port=$((port + 1))
+                    for transport in "-b 0.0.0.0#$port" +tcp; do
                         dig +short +tries=1 +time=10 $transport @\(address) \(Self.name) 2>&1 |
                             grep . || echo failed &
                     done
@@ -166,7 +169,8 @@ extension JourneyTests {
                 try await cluster.restartDaemonInOrder(of: node, after: pause)
             }
             _ = FileManager.default.createFile(atPath: stop, contents: nil)
-            #expect(Set(await lookups.result().lines) == ["10.96.0.1"])
+            let responses = Set(await lookups.result().lines)
+            #expect(responses == ["10.96.0.1"])
             #expect(try await !holder.isEmpty)
             #expect(try await shell("pgrep --exact podmesh-dns || true").isEmpty)
         }
