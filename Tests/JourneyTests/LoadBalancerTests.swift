@@ -47,6 +47,22 @@ extension JourneyTests {
             }
         }
 
+        private func fetchRoute(at address: String) async throws {
+            let curl = "curl --silent --include --max-time 1 --noproxy '*' \(address):8080"
+            do {
+                try await cluster.waitUntil("\(curl) | grep hello-")
+            } catch {
+                let pods = "--namespace kube-system --selector app.kubernetes.io/name=traefik"
+                let evidence = try await cluster.onHost(
+                    """
+                    kubectl logs \(pods) --prefix --tail 12 || true
+                    \(curl) || true
+                    kubectl get pods,endpointslices --all-namespaces --output wide
+                    """)
+                throw Failed("the IngressRoute does not work at \(address):\n\(evidence.output)")
+            }
+        }
+
         private func setPool() async throws {
             let network = cluster.networks[0]
             try await cluster.configure(
@@ -128,8 +144,7 @@ extension JourneyTests {
                     services: [{name: hello, port: 80}]}]
                 """)
             for node in cluster.names.map(cluster.address) {
-                try await cluster.waitUntil(
-                    "curl --max-time 1 --noproxy '*' \(node):8080 | grep hello-")
+                try await fetchRoute(at: node)
                 try await fetchIngress(at: node)
             }
             try await cluster.waitUntil(
