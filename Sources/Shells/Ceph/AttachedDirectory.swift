@@ -24,7 +24,7 @@ struct AttachedDirectory: Sendable {
             .flatMap { $0.uid == attachmentUID ? $0 : nil }
     }
 
-    func open(mountOptions: [String] = [], isEmptying: Bool = false) async throws {
+    func open(mountOptions: [String] = []) async throws {
         if isOpen, mount.isMounted { return }
         try await close()
         // After a reboot, the metadata server may be waiting for this node's earlier client.
@@ -32,7 +32,6 @@ struct AttachedDirectory: Sendable {
         try await client.perform(AttachmentPlanner.revocation(of: earlier))
         // This fails for a volume that was lost.
         let isNew: Bool = try await client.isNew(image)
-        if isEmptying { try await client.emptyDirectory(image) }
         let id: Int64 = try await client.mount(
             shared: image, with: mount, at: directory, options: mountOptions)
         let own: [String] = try await client.sessions().filter { $0.id == id }.map(\.address)
@@ -47,6 +46,11 @@ struct AttachedDirectory: Sendable {
             throw StorageError("cannot mark the image \(image) as used")
         }
         try mount.setAttachmentUID(attachmentUID)
+    }
+
+    /// Goes through the open mount, so that it ends when another node takes the volume over.
+    func removeContents() async throws {
+        try await execute(["find", directory, "-mindepth", "1", "-delete"], limit: .unhurried)
     }
 
     /// Returns whether the client has ended in order.

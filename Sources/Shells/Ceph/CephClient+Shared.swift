@@ -27,6 +27,11 @@ extension CephClient {
         }
         try await ceph(
             ["auth", "caps", "client.admin"] + ["mon", "osd", "mds"].flatMap { [$0, "allow *"] })
+        // Versions before 0.17.0 gave OSDs all rights.
+        for user in try await ceph(["auth", "ls"])["auth_dump"]?.array ?? [] {
+            guard let name = user["entity"]?.string, name.hasBytePrefix("osd.") else { continue }
+            try await ceph(["auth", "caps", name] + LocalCeph.osdCapabilities)
+        }
         try await ceph(["fs", "new", name, metadata, data])
         try await ceph(["fs", "set", name, "allow_standby_replay", "true"])
     }
@@ -88,10 +93,6 @@ extension CephClient {
     func provideDirectory(_ image: String, bytes: Int64) async throws {
         let filesMax: Int64 = SharedVolumes.filesMax(bytes: bytes)
         try await runScript(["provide", image, "\(bytes)", "\(filesMax)"])
-    }
-
-    func emptyDirectory(_ image: String) async throws {
-        try await runScript(["empty", image], limit: .unhurried)
     }
 
     func removeDirectory(_ image: String) async throws {

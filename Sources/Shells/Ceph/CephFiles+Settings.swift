@@ -95,6 +95,7 @@ extension CephFiles {
         debug_mds = 1/1
         debug_client = 0/0
         mds_max_caps_per_client = 4096
+        client_acl_type = posix_acl
         client_cache_size = 2048
         client_oc_size = 33554432
         client_oc_max_dirty = 25165824

@@ -103,12 +103,15 @@ struct LocalCeph: Sendable {
         try FileTree.remove(draft)
     }
 
+    /// Replication needs no right to a pool. With one, an OSD would copy any volume's objects for
+    /// a client, without checking that the client may read them.
+    static let osdCapabilities: [String] = ["mon", "allow profile osd", "osd", "allow r pool=none"]
+
     func formatOSD() async throws {
         guard let member = files.member else { throw StorageError("the node has no member record") }
-        let keyring: String = try await execute([
-            "ceph", "--conf", files.settings, "auth", "get-or-create", "osd.\(member.osd)", "mon",
-            "allow profile osd", "osd", "allow *",
-        ])
+        let auth: [String] = ["ceph", "--conf", files.settings, "auth"]
+        let keyring: String = try await execute(auth + ["get-or-create", "osd.\(member.osd)"])
+        try await execute(auth + ["caps", "osd.\(member.osd)"] + Self.osdCapabilities)
         try files.write("osd.keyring", keyring)
         try await execute(
             files.osdCommand + ["--mkfs", "--osd-uuid", member.uuid], limit: .minutes(30))

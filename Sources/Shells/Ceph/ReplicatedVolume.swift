@@ -129,7 +129,8 @@ package struct ReplicatedVolume: Sendable {
             // CephFS counts late. So the backup of a full volume holds more than its quota, and
             // the files that were just removed may still count.
             if isRestore { try await client.setQuota(of: image) { 2 * $0 + (1 << 30) } }
-            try await target.open(isEmptying: true)
+            try await target.open()
+            try await target.removeContents()
             try await body(lease.directory)
             try await target.finish()
         } catch {

@@ -140,7 +140,7 @@ for take in fcntl.flock, fcntl.lockf:
     try: take(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError: print("locked")
 {then}"""
-    return f"nsenter --target {process} --pid python3 -c '{code}'"
+    return f"nsenter --target {process} --pid /usr/bin/python3 -c '{code}'"
 
 
 def is_locked(machine):
@@ -204,6 +204,9 @@ def new_nodes_get_copies_and_share_the_files():
 def the_size_is_enforced_and_grows():
     fill = "dd if=/dev/zero of=/data/zeros bs=1M count=48 2>&1"
     expect("quota exceeded" in inside(SECOND, f"{fill} || true"))
+    root = on(SECOND, "pgrep --oldest --uid 1002").strip()
+    removal = f'import os; os.removexattr("/proc/{root}/root/data", "ceph.dir.layout")'
+    on(SECOND, f"rm /proc/{root}/root/data/zeros; python3 -c '{removal}'")
     claim("files", "128Mi")
     soon("the PVC has grown", lambda: "128Mi" in kubectl("get pvc files"))
     inside(SECOND, f"{fill}; rm /data/zeros")
@@ -226,6 +229,10 @@ def a_key_mounts_only_its_own_volume():
             ceph-fuse {user} -r /{volume} $PWD/own >/dev/null 2>&1 && umount -l own || echo denied
             rados {user} --pool shared-data --namespace {volume} ls >/dev/null || echo denied"""
         equal(on(FIRST, attempts), expected)
+    source = f"--pool shared-data --namespace {other}"
+    on(FIRST, f"rados {CONF} {source} put probe /etc/passwd")
+    copy = on(FIRST, f"! rados {user} {source} --target-nspace {own} cp probe copy 2>&1")
+    expect("not permitted" in copy, copy)
     kubectl("delete pvc other")
 
 
@@ -240,7 +247,7 @@ def a_mount_outlives_the_daemon_and_a_false_verdict():
     start(home)
     writes(home, other)
     expect(is_locked(other))
-    on(home, f"kill {runs(home, 'python3 -c import')[0]}")
+    on(home, f"kill {runs(home, '/usr/bin/python3 -c import')[0]}")
     soon("the lock is free", lambda: not is_locked(other))
 
 

@@ -26,8 +26,6 @@ package struct Tar: Sendable {
 
     private static let program: [String] = [
         "tar", "--numeric-owner", "--xattrs", "--warning=no-timestamp", "--warning=no-file-ignored",
-        // ceph-fuse has no ACLs, and a line for each file would exceed the limit below.
-        "--warning=no-xattr-write",
     ]
     private static let errorBytesMax: Int = 16 << 20
     /// `/sys` is a mount point that exists everywhere and hides no volume. tar leaves unread what

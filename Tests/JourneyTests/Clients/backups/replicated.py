@@ -1,6 +1,7 @@
 """Backups, exports and class names of replicated volumes. Each check builds on those before it."""
 
 import json
+import struct
 
 from checks import check, equal, eventually, expect, run
 from scene import IDLE, NODE, SPARE, Kubectl, Scene, kubectl, shell, wait_for_event
@@ -130,6 +131,46 @@ def overwrite():
     shell("podmesh backup check --read-data")
     start("data")
     equal(inside("data", f"test ! -e newer; {FINGERPRINT}"), before)
+
+
+@check
+def access_control_lists():
+    def python(expression):
+        volume = shop.get("pvc", "data")["spec"]["volumeName"]
+        mount = f"$(findmnt --list --output TARGET | grep '/pods/.*/{volume}/mount$')"
+        return shell(f'cd {mount}/tree; /usr/bin/python3 -c "import os; {expression}"', SPARE)
+
+    # The owner, user 77, the group, the mask and others, as the kernel encodes them.
+    entries = [(1, 6, -1), (2, 4, 77), (4, 0, -1), (16, 4, -1), (32, 0, -1)]
+    acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
+    attribute = "'random', 'system.posix_acl_access'"
+    python(f"os.setxattr({attribute}, {acl})")
+    podmesh("backup now --pvc data")
+    python(f"os.removexattr({attribute})")
+    shop("delete", "pod", "data")
+    podmesh("backup restore --pvc data --yes")
+    start("data")
+    equal(python(f"print(os.getxattr({attribute}).hex())").strip(), acl.hex())
+
+
+@check
+def stalled_import_is_taken_over():
+    create_claim("late")
+    # The first import stalls just before it empties the volume.
+    shell(f"""
+        cd {scene.inside}; mkdir slow; mkfifo resume
+        echo "#!/bin/sh\ntouch $PWD/stalled; cat $PWD/resume" >slow/stall
+        echo exec $PWD/slow/find '"$@"' >>slow/stall; chmod +x slow/stall
+        cp /usr/bin/find slow; mount --bind slow/stall /usr/bin/find
+        (podmesh storage import -n shop late kept.tar || echo "exit $?") >late.log 2>&1 &
+        until [ -e stalled ]; do sleep 0.2; done; umount --lazy /usr/bin/find
+    """)
+    podmesh("storage import late data.tar", node=SPARE)
+    (scene.home / "resume").write_text("")
+    eventually("it fails", lambda: "exit 1" in (scene.home / "late.log").read_text(), within=200)
+    start("late")
+    inside("late", "test ! -e newer; cmp tree/file tree/hard; test -s tree/random")
+    remove("late")
 
 
 @check
