@@ -111,8 +111,11 @@ extension JourneyTests {
         }
 
         private func moveOneNode() async throws {
-            try await move(3, to: 2)
-            try await waitForMonitors(at: [11, 12, 23, 14])
+            try await cluster.withPod(using: "files", on: "machine-3") {
+                try await move(3, to: 2)
+                try await waitForMonitors(at: [11, 12, 23, 14])
+                try await run("kubectl exec files -- sh -ec 'date >/data/moved; sync /data/moved'")
+            }
         }
 
         /// Ceph is stopped, as on machines that are carried to another network. Nodes move one

@@ -1,4 +1,5 @@
 import Base
+import Ceph
 import Daemon
 import HostNetwork
 import HostSystem
@@ -13,6 +14,7 @@ actor NetworkWatch {
     private let configuration: MachineConfiguration
     private let shell: DaemonShell
     private var ports: [TransportPort]?
+    private var knownAddresses: Set<IPv4Address> = []
     private var subnets: [IPv4Network] = []
     private var secondaryAddresses: [SecondaryAddress] = []
     private var isKeyReported: Bool = false
@@ -36,7 +38,10 @@ actor NetworkWatch {
         }) {
             reportPorts(listening)
             reportSecondaryAddresses(addresses, listening)
-            if !addresses.isEmpty { await reportOwnAddress(among: addresses) }
+            if !addresses.isEmpty {
+                await reportOwnAddress(among: addresses)
+                await closeStaleConnections(keeping: addresses)
+            }
         }
         let interfaces: [HostInterface] = HostInterface.all
         shell.arp.update(interfaces)
@@ -65,6 +70,16 @@ actor NetworkWatch {
         let isPresent: Bool = IPv4Address(configuration.address).map(addresses.contains) == true
         if isPresent { hasHadAddress = true }
         await shell.noteAddress(isLost: hasHadAddress && !isPresent)
+    }
+
+    private func closeStaleConnections(keeping addresses: Set<IPv4Address>) async {
+        guard addresses != knownAddresses, let own = IPv4Address(configuration.address) else {
+            return
+        }
+        knownAddresses = addresses
+        try? await onBlockingThread { [shell] in
+            StaleConnections.close(keeping: addresses.union([own]), logger: shell.logger)
+        }
     }
 
     private func reportSecondaryAddresses(
