@@ -217,8 +217,10 @@ extension CephClient {
                 sys.exit(error)
             sys.stdout.buffer.write(text)
 
+        # With ACLs, the library would apply a umask to a new volume.
+        options = {"client_mount_timeout": "30", "client_acl_type": ""}
         try:
-            with rados.Rados(conffile=settings, conf={"client_mount_timeout": "30"}) as cluster:
+            with rados.Rados(conffile=settings, conf=options) as cluster:
                 with cephfs.LibCephFS(rados_inst=cluster) as fs:
                     globals()[verb](*words)
                     fs.sync_fs()

@@ -134,11 +134,15 @@ package struct Tar: Sendable {
             usleep(10_000)
         }
         process = nil
+        let text: String = String(
+            decoding: try File(opening: errors.path, O_RDONLY).read(countMax: Self.errorBytesMax),
+            as: UTF8.self)
+        // tar only warns if it cannot add the hole at a file's end.
+        if status == 0, isWriting, text.containsBytes(": Cannot truncate: ") {
+            throw StorageError(text, from: "a sparse file does not fit; expand the PVC")
+        }
         guard status != 0 || isCut else { return }
-        let text: [UInt8] = try File(opening: errors.path, O_RDONLY).read(
-            countMax: Self.errorBytesMax)
         throw Failure(
-            exitCode: status & 0x7F == 0 ? status >> 8 : 128 + (status & 0x7F),
-            errors: String(decoding: text, as: UTF8.self))
+            exitCode: status & 0x7F == 0 ? status >> 8 : 128 + (status & 0x7F), errors: text)
     }
 }

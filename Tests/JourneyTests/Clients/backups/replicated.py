@@ -86,6 +86,7 @@ def class_names():
     for node in [SPARE, NODE]:
         shell(f"{ENABLE} --class longhorn", node)
     start("data")
+    equal(inside("data", "stat -c %a ."), "777\n")
     inside("data", FILES)
 
 
@@ -171,6 +172,21 @@ def stalled_import_is_taken_over():
     start("late")
     inside("late", "test ! -e newer; cmp tree/file tree/hard; test -s tree/random")
     remove("late")
+
+
+@check
+def sparse_file_is_not_cut_short():
+    create_claim("sparse", "16Mi")
+    shell(f"cd {scene.inside}; echo head >db; truncate -s 40M db; tar -cSf sparse.tar db")
+    podmesh("storage import sparse sparse.tar", fails=True, says="expand the PVC")
+    larger = {"spec": {"resources": {"requests": {"storage": "64Mi"}}}}
+    shop("patch", "pvc", "sparse", "--patch", json.dumps(larger))
+    volume = shop.get("pvc", "sparse")["spec"]["volumeName"]
+    eventually("it has grown", lambda: "64Mi" in kubectl("get", "pv", volume))
+    podmesh("storage import sparse sparse.tar")
+    start("sparse")
+    equal(int(inside("sparse", "stat -c %s db")), 40 << 20)
+    remove("sparse")
 
 
 @check
