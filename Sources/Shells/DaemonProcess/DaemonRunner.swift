@@ -81,7 +81,7 @@ package struct DaemonRunner: Sendable {
         if acceptsStoreCalls { await shell.acceptStoreCalls() }
         let (runtime, network) = (shell.runtime, shell.network)
         let streams = ContainerStreams(
-            runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: shell.jobs,
+            runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: JobQueue(),
             frontProxy: shell.frontProxy)
 
         let datagrams = try await bindMesh(shell)
@@ -100,7 +100,8 @@ package struct DaemonRunner: Sendable {
         let networkWatch: NetworkWatch = NetworkWatch(configuration, shell)
         await networkWatch.report()
         await enter(shell, identity)
-        // These end with the process: they may be waiting for a disk or a peer.
+        // These end with the process: they may be waiting for a disk, a peer or a client.
+        Task { await streams.jobs.run() }
         Task { await CredentialWatch(shell: shell).run() }
         Task { await PathWatch(shell: shell).run() }
         if !shell.isWorker { startServerParts(shell) }

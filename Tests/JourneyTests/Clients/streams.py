@@ -8,6 +8,7 @@ import hashlib
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import tempfile
 import time
@@ -171,6 +172,29 @@ def a_client_that_is_killed_leaves_nothing():
         for client in clients:
             client.kill()
     eventually("all is closed", functools.partial(holds, False))
+
+
+@check
+def a_silent_client_does_not_keep_the_daemon_from_restarting():
+    def daemon():
+        return API.run("pgrep --oldest --full '^podmesh run'").strip()
+
+    clients = [
+        start(["exec", name, "--", "sh", "-c", script], variables)
+        for name in NODES
+        for script, variables in [("echo; sleep 60", {}), ("yes", {}), ("yes", SPDY)]
+    ]
+    try:
+        for client in clients:
+            expect(client.stdout.readline())
+            client.send_signal(signal.SIGSTOP)
+        former = daemon()
+        API.run(f"kill {former}")
+        eventually("a new daemon runs", lambda: daemon() != former, within=30)
+    finally:
+        for client in clients:
+            client.kill()
+    eventually("it serves streams", lambda: inside(NODES[0], "echo", "up"))
 
 
 check(end)
