@@ -1,0 +1,57 @@
+# shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
+# test-upgrade's backups: the old version creates the repository, and both versions write to it.
+
+has_backups() { "$old_binary" --help | grep --quiet '^  backup '; }
+
+# mount_claim NAME: a Pod of that name on machine-3, which is the last server to be upgraded.
+mount_claim() {
+    kubectl create --filename - <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: $1}
+spec:
+  nodeSelector: {kubernetes.io/hostname: machine-3}
+  volumes: [{name: data, persistentVolumeClaim: {claimName: $1}}]
+  containers:
+    - {name: main, image: busybox, command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}]}
+END
+    await "$1 is mounted" kubectl exec "$1" -- true
+}
+
+deploy_notes() {
+    mkdir "$state/repository"
+    kubectl create secret generic podmesh-backup --namespace kube-system \
+        --from-literal RESTIC_PASSWORD=upgraded
+    kubectl patch configmap podmesh-settings --namespace kube-system \
+        --patch '{"data": {"restic.repository": "/run/podmesh/state/repository"}}'
+    kubectl create --filename - <<END
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: notes}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+END
+    mount_claim notes
+    back_up old
+}
+
+# back_up WORD: writes it to the PVC, and backs up the cluster.
+back_up() {
+    kubectl exec notes -- sh -c "echo $1 >/data/word"
+    expect "the $1 cluster is backed up" in_machine machine-1 podmesh backup now
+}
+
+# check_restore WORD: a copy from the newest backup has that word.
+check_restore() {
+    in_machine machine-1 podmesh backup restore --pvc notes --as "notes-$1" --yes
+    # 0.16.0 did not note whether the files changed while it read them.
+    [ "$1" = new ] || in_machine machine-1 podmesh backup accept --pvc "notes-$1"
+    mount_claim "notes-$1"
+    expect "the $1 cluster's data is back" test "$(kubectl exec "notes-$1" -- cat /data/word)" = "$1"
+}
+
+check_backups() {
+    check_restore mixed
+    back_up new
+    check_restore new
+    expect "the repository is sound" in_machine machine-1 podmesh backup check --read-data
+}
