@@ -257,7 +257,8 @@ package struct GossipCore: Sendable {
         }
         for name in members.suspectNames {
             guard var suspicion = suspicions[name] else { continue }
-            suspicion.startedAt = suspicion.startedAt + lateness
+            // One that was heard of after the stall has lost no time.
+            suspicion.startedAt = min(now, suspicion.startedAt + lateness)
             setSuspicion(of: name, suspicion)
         }
         if lateness > configuration.probeTimeout { changeHealth(by: 1) }

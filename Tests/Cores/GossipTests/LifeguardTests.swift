@@ -109,6 +109,19 @@ struct LifeguardTests {
         #expect(bench.core[Samples.name(ping.to)]?.status == .alive)
     }
 
+    @Test func `a stall does not prolong a suspicion that began after it`() {
+        var bench = Bench(peers: ["b", "c"])
+        _ = bench.wakeWithAnswers(except: "")
+        bench.now = bench.now + .seconds(15)
+        let (dead, end) = (Samples.name("c"), bench.now + .seconds(1))
+        let rumor = Rumor.suspect(dead, incarnation: 5, accuser: Samples.name("b"))
+        _ = bench.hear(from: "b", .gossip, rumors: [rumor])
+        #expect(bench.wakeWithAnswers(except: "c").contains(.mark(.stallAbsorbed)))
+        #expect(bench.core[dead]?.status == .suspect)
+        while bench.now < end { _ = bench.wakeWithAnswers(except: "c") }
+        #expect(bench.core[dead]?.status == .failed)
+    }
+
     @Test func `the answering peer tells its health, and answers are timed`() throws {
         var bench = Bench(peers: ["b"])
         let name = Samples.name("b")
