@@ -74,7 +74,8 @@ bench_shared() {
         cat "$state/synced-$run"-* | workload "$survivor" verify "$(pod_mount "$survivor")"
         "$scripts/start" "$victim" >/dev/null
         await "the return of $victim" has_no_taints
-        await "three copies" is_replicated
+        # Ceph may rebuild as few as ten of the new files a second.
+        await_seconds=300 await "three copies" is_replicated
         await "the mount on $victim" is_mounted_everywhere
     done
     summary stall s <"$state/stalls"

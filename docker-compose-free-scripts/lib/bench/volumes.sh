@@ -1,11 +1,11 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # The benchmark of PostgreSQL on the CSI test driver. Sourced by bench, after failover.sh.
 
-# await WHAT COMMAND…: repeats the command until it succeeds, for a minute at most.
+# await WHAT COMMAND…: repeats the command until it succeeds, for $await_seconds (60) at most.
 await() {
     what=$1
     shift
-    deadline=$(($(date +%s) + 60))
+    deadline=$(($(date +%s) + ${await_seconds:-60}))
     until "$@"; do
         [ "$(date +%s)" -lt "$deadline" ] ||
             fail "timed out waiting for $what: $(kubectl get pods,volumeattachments --output wide
