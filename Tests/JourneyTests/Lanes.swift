@@ -20,7 +20,7 @@ actor Lanes {
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = [
         "Connections", "Dashboard", "Disaster", "ForkBomb", "Mesh", "ReplicatedVolumes", "Rollouts",
-        "Soak", "SoakOfStorage", "StorageMaintenance", "StorageRepair",
+        "SharedVolumes", "Soak", "SoakOfStorage", "StorageMaintenance", "StorageRepair",
     ]
 
     private var free = Array(0..<max(1, count))
