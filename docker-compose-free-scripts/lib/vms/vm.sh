@@ -11,7 +11,8 @@ make_vm() {
     ip link set "tap$1" master vms up
 }
 
-# power_on_vm N: under software emulation, which works wherever this script does.
+# power_on_vm N: under software emulation, which works wherever this script does. With random
+# addresses, qemu would translate a program anew at each start, and slow down as the copies add up.
 power_on_vm() {
     vm=$work/vm-$1
     case $(cat "$vm/suite") in
@@ -25,7 +26,7 @@ power_on_vm() {
         -netdev "tap,id=lan,ifname=tap$1,script=no,downscript=no" \
         -device "virtio-net-pci,netdev=lan,romfile=,mac=02:00:00:00:00:0$1" \
         -append "root=/dev/vda rw console=$console quiet mitigations=off net.ifnames=0 \
-            ${kernel_options:-} \
+            norandmaps ${kernel_options:-} \
             systemd.wants=systemd-network-generator.service systemd.wants=systemd-networkd.service \
             systemd.hostname=vm-$1 ip=172.30.78.1$1::172.30.78.1:255.255.255.0:vm-$1:eth0:off"
 }
