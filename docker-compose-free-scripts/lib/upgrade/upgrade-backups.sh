@@ -32,6 +32,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 END
     mount_claim notes
     back_up old
+    before_upgrade=$(date --utc --date "1 second" +%FT%TZ)
 }
 
 # back_up WORD: writes it to the PVC, and backs up the cluster.
@@ -40,9 +41,9 @@ back_up() {
     expect "the $1 cluster is backed up" in_machine machine-1 podmesh backup now
 }
 
-# check_restore WORD: a copy from the newest backup has that word.
+# check_restore WORD [TIME]: a copy from the newest backup until then has that word.
 check_restore() {
-    in_machine machine-1 podmesh backup restore --pvc notes --as "notes-$1" --yes
+    in_machine machine-1 podmesh backup restore --pvc notes --as "notes-$1" --yes ${2:+--at "$2"}
     # 0.16.0 did not note whether the files changed while it read them.
     [ "$1" = new ] || in_machine machine-1 podmesh backup accept --pvc "notes-$1"
     mount_claim "notes-$1"
@@ -50,6 +51,7 @@ check_restore() {
 }
 
 check_backups() {
+    check_restore old "$before_upgrade"
     check_restore mixed
     back_up new
     check_restore new
