@@ -19,39 +19,17 @@ run_on() {
 runs_on() { kubectl get pods --selector "app=$2" --output wide | grep "1/1 *Running .* $1 "; }
 forecast_says() { on 1 podmesh failover | grep "$1"; }
 
-# A PVC that the board has backed up is restored on amd64, and each reads the other's snapshot.
 test_mixed_backups() {
     on 1 "mkdir -p /srv/backups/restic; exportfs -o rw,no_root_squash $network.0/24:/srv/backups"
     for number in 2 3; do on $number "mount --mkdir $network.11:/srv/backups /srv/backups"; done
     for number in 1 2; do on $number "podmesh snapshot save /srv/backups/$number.snapshot"; done
     expect "amd64 reads arm64's snapshot" on 1 podmesh snapshot status /srv/backups/2.snapshot
     expect "arm64 reads amd64's snapshot" on 2 podmesh snapshot status /srv/backups/1.snapshot
-    kubectl apply --filename - <<END
----
-{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
-  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}
----
-{apiVersion: v1, kind: Pod, metadata: {name: writer}, spec: {
-  nodeSelector: {kubernetes.io/arch: arm64},
-  volumes: [{name: data, persistentVolumeClaim: {claimName: data}}],
-  containers: [{name: a, image: busybox, volumeMounts: [{name: data, mountPath: /data}],
-    command: [sh, -c, "uname -m >/data/file; sleep 3600"]}]}}
-END
-    await "the board writes a volume" kubectl exec writer -- cat /data/file
     kubectl create secret generic podmesh-backup --namespace kube-system \
         --from-literal RESTIC_PASSWORD=emulated
     kubectl patch configmap podmesh-settings --namespace kube-system \
         --patch '{"data": {"restic.repository": "/srv/backups/restic"}}'
-    await "the volume is backed up" on 1 podmesh backup now
-    kubectl apply --filename - <<END
----
-{apiVersion: v1, kind: PersistentVolumeClaim,
-  metadata: {name: copy, annotations: {volume.kubernetes.io/selected-node: vm-1}},
-  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}
-END
-    kubectl wait --for 'jsonpath={.status.phase}=Bound' pvc/copy --timeout 300s
-    await "a copy is restored" on 1 podmesh backup restore --pvc data --as copy --yes
-    expect "amd64 has the file" on 1 'grep aarch64 /var/lib/podmesh/volumes/*/file'
+    test_board_volume
 }
 
 install_amd64_nodes() {
@@ -76,11 +54,7 @@ test_arm64() {
     stop_traefik
     for number in 2 3; do on $number "$join" >/dev/null; done
     await "three nodes are Ready" is_ready 3
-    deploy_examples vm-2
-    expect "a Pod on the board is arm64" test "$(kubectl exec busybox2 -- uname -m)" = aarch64
-    await "the board resolves the short name" resolves "$network.12"
-    await "its Pod reaches all others" reaches_all
-    kubectl delete deployment web
+    test_board_network
     test_mixed_backups
 
     run_on vm-2 board busybox:arm64
