@@ -111,7 +111,7 @@ struct RBDDevice: Sendable {
         let mapped: String? = path
         var isClean: Bool = mapped != nil
         if let mapped, !mapped.hasBytePrefix("/dev/loop") {
-            try await client.rbd(["unmap", "--options", "noudev", mapped])
+            try await unmapFromKernel()
         } else {
             if let mapped { try await execute(["losetup", "--detach", mapped]) }
             try await poll(for: .seconds(5), each: .milliseconds(20), or: "\(image) is in use") {
@@ -122,6 +122,19 @@ struct RBDDevice: Sendable {
         }
         for path in [file, mappingFile] { unlink(path) }
         return isClean
+    }
+
+    /// Programs that scan disks, such as udev, keep a device busy for a moment.
+    private func unmapFromKernel() async throws {
+        let deadline: Instant = .now + .seconds(20)
+        while let path {
+            do {
+                try await client.rbd(["unmap", "--options", "noudev", path])
+                return
+            } catch  where "\(error)".containsBytes("failed: (\(EBUSY))") && .now < deadline {
+                try await Task.sleep(for: .milliseconds(500))
+            }
+        }
     }
 
     /// Makes the device as large as its image has become.

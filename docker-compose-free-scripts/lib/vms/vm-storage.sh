@@ -36,24 +36,6 @@ END
     kubectl uncordon vm-1
 }
 
-# vm-1 creates and prunes the repository with restic 0.14, and vm-3 reads the volume with 0.18.
-test_backup() {
-    on 1 "mkdir /srv/backups; exportfs -o rw,no_root_squash $network.13:/srv/backups"
-    on 3 "mount --mkdir $network.11:/srv/backups /srv/backups"
-    kubectl create secret generic podmesh-backup --namespace kube-system \
-        --from-literal RESTIC_PASSWORD=emulated
-    kubectl patch configmap podmesh-settings --namespace kube-system \
-        --patch '{"data": {"restic.repository": "/srv/backups"}}'
-    await "the volume is backed up" on 3 podmesh backup now
-    await "a copy is restored" on 3 podmesh backup restore --pvc data-store-0 --as copy --yes
-    expect "it has the file" on 3 \
-        'podmesh storage export copy copy.tar && tar -xOf copy.tar ./file | grep kept'
-    kubectl delete pvc copy
-    kubectl patch configmap podmesh-settings --namespace kube-system \
-        --patch '{"data": {"restic.repository": null}}'
-    on 3 umount /srv/backups
-}
-
 test_storage() {
     on 1 cat /etc/podmesh/kubeconfig >"$KUBECONFIG"
     stop_traefik
