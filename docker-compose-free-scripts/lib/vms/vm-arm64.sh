@@ -29,7 +29,7 @@ test_mixed_backups() {
         --from-literal RESTIC_PASSWORD=emulated
     kubectl patch configmap podmesh-settings --namespace kube-system \
         --patch '{"data": {"restic.repository": "/srv/backups/restic"}}'
-    test_board_volume
+    test_board_volume server
 }
 
 install_amd64_nodes() {

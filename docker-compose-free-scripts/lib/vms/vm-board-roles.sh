@@ -9,7 +9,7 @@ test_board_network() {
     kubectl delete deployment web
 }
 
-# A PVC of the board is backed up, and restored on amd64.
+# test_board_volume ROLE: a PVC of the board is backed up, and restored on amd64.
 test_board_volume() {
     kubectl apply --filename - <<END
 ---
@@ -20,7 +20,7 @@ test_board_volume() {
   nodeSelector: {kubernetes.io/arch: arm64},
   volumes: [{name: data, persistentVolumeClaim: {claimName: data}}],
   containers: [{name: a, image: busybox, volumeMounts: [{name: data, mountPath: /data}],
-    command: [sh, -c, "uname -m >/data/file; sleep 3600"]}]}}
+    command: [sh, -c, "echo $1 \`uname -m\` >/data/file; sleep 3600"]}]}}
 END
     await "the board writes a volume" kubectl exec writer -- cat /data/file
     await "the volume is backed up" on 1 podmesh backup now
@@ -32,7 +32,7 @@ END
 END
     kubectl wait --for 'jsonpath={.status.phase}=Bound' pvc/copy --timeout 300s
     await "a copy is restored" on 1 podmesh backup restore --pvc data --as copy --yes
-    expect "amd64 has the file" on 1 'grep aarch64 /var/lib/podmesh/volumes/*/file'
+    expect "amd64 has the file" on 1 "grep '$1 aarch64' /var/lib/podmesh/volumes/*/file"
 }
 
 test_board_as_worker() {
@@ -47,8 +47,7 @@ test_board_as_worker() {
         test "$(kubectl get nodes --selector podmesh.io/worker --output name)" = node/vm-2
     test_board_network
     on 3 "mount $network.11:/srv/backups /srv/backups"
-    await "the earlier copy is gone" on 1 '! ls /var/lib/podmesh/volumes/*/file'
-    test_board_volume
+    test_board_volume worker
     run_on vm-2 multi busybox
     cut_vm_power 2
     await "a server takes over the worker's replica" runs_on 'vm-[13]' multi

@@ -11,8 +11,8 @@ make_vm() {
     ip link set "tap$1" master vms up
 }
 
-# power_on_vm N: under software emulation, which works wherever this script does. With random
-# addresses, qemu would translate a program anew at each start, and slow down as the copies add up.
+# power_on_vm N: under software emulation, which works wherever this script does.
+# norandmaps keeps programs at the same addresses, so that qemu can reuse translated code.
 power_on_vm() {
     vm=$work/vm-$1
     case $(cat "$vm/suite") in
