@@ -51,4 +51,5 @@ test_board_as_worker() {
     run_on vm-2 multi busybox
     cut_vm_power 2
     await "a server takes over the worker's replica" runs_on 'vm-[13]' multi
+    expect "the replica runs commands" test "$(kubectl exec deployment/multi -- uname -m)" = x86_64
 }
