@@ -127,12 +127,15 @@ struct RBDDevice: Sendable {
     /// Programs that scan disks, such as udev, keep a device busy for a moment.
     private func unmapFromKernel() async throws {
         let deadline: Instant = .now + .seconds(20)
+        let original: String? = mapping
         while let path {
             do {
                 try await client.rbd(["unmap", "--options", "noudev", path])
                 return
             } catch  where "\(error)".containsBytes("failed: (\(EBUSY))") && .now < deadline {
                 try await Task.sleep(for: .milliseconds(500))
+                // The kubelet may have taken the image over from an abandoned import.
+                guard mapping == original else { throw error }
             }
         }
     }
