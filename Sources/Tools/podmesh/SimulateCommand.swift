@@ -20,8 +20,9 @@ struct SimulateCommand: AsyncParsableCommand {
               podmesh simulate -f app.yaml --nodes 50 --fail node-3@30s   how a node failure \
             affects an application
 
-            Exit codes: 0 success; 9 fewer hours than requested; 10 crash; 11 liveness failure; 12 \
-            safety violation. docs/internals/testing.md explains the traces.
+            Exit codes: 0 success; 9 fewer hours than requested, or two features never tested \
+            together; 10 crash; 11 liveness failure; 12 safety violation. \
+            docs/internals/testing.md explains the traces.
             """)
 
     @Option(help: "The first seed; random by default.")
