@@ -32,8 +32,8 @@ extension CephClient {
             guard let name = user["entity"]?.string, name.hasBytePrefix("osd.") else { continue }
             try await ceph(["auth", "caps", name] + LocalCeph.osdCapabilities)
         }
+        // No standby-replay: in Ceph 16 it ignores the cache limit, and grows by 3 KiB a file.
         try await ceph(["fs", "new", name, metadata, data])
-        try await ceph(["fs", "set", name, "allow_standby_replay", "true"])
     }
 
     func startMetadataServer() async throws {

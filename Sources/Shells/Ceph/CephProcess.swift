@@ -48,9 +48,8 @@ struct CephProcess: Sendable {
             dropPriority()
             try CephFiles.makeRunDirectory()
             let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
-            // Debian builds these without tcmalloc, and glibc's arenas would waste much memory.
-            let arenas: [String] =
-                ["ceph-mds", "ceph-fuse"].contains(words[0]) ? ["MALLOC_ARENA_MAX=1"] : []
+            // Debian builds Ceph without tcmalloc, and glibc's arenas would waste much memory.
+            let arenas: [String] = words[0].hasBytePrefix("ceph-") ? ["MALLOC_ARENA_MAX=1"] : []
             let pid: Int32 = try DetachedProcess.start(
                 program, words, environment: Self.environment + arenas, log: log)
             try record.write(Array("\(pid)".utf8))

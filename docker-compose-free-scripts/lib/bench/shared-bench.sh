@@ -19,7 +19,7 @@ workload() {
 
 # metadata_server STATE: the node whose metadata server is in that state.
 metadata_server() {
-    in_machine machine-1 ceph --conf /var/lib/podmesh/ceph/ceph.conf fs get shared |
+    in_machine machine-1 ceph --conf /var/lib/podmesh/ceph/ceph.conf fs dump 2>/dev/null |
         grep "state up:$1 " | grep --only-matching 'machine-[0-9]*'
 }
 
@@ -58,7 +58,7 @@ bench_shared() {
     enable_storage
     share_volume
     for run in $(seq "$runs"); do
-        await "a standby metadata server" metadata_server standby-replay >/dev/null
+        await "a standby metadata server" metadata_server standby >/dev/null
         victim=$(metadata_server active)
         survivor=$(machines | grep --invert-match "$victim" | shuf --head-count 1)
         for name in "$victim" "$survivor"; do
