@@ -19,6 +19,7 @@ kind: PersistentVolumeClaim
 metadata: {name: files}
 spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 16Mi}}}
 END
+    await "CephFS is created" kubectl wait --for 'jsonpath={.status.phase}=Bound' pvc/files
     for number in 1 2; do
         kubectl create --filename - <<END
 apiVersion: v1
