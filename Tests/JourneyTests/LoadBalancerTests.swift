@@ -38,29 +38,40 @@ extension JourneyTests {
             try #require(made.succeeded, "\(made)")
         }
 
-        private func fetchIngress(at address: String) async throws {
-            for (scheme, port) in [("http", 80), ("https", 443)] {
-                try await cluster.fetch(
-                    "--cacert", "\(cluster.folder)/work/tls.crt", "--resolve",
-                    "hello.example.com:\(port):\(address)", "\(scheme)://hello.example.com",
-                    expecting: "hello-")
+        private func fetchIngress(at address: String, line: Int = #line) async throws {
+            do {
+                for (scheme, port) in [("http", 80), ("https", 443)] {
+                    try await cluster.fetch(
+                        "--cacert", "\(cluster.folder)/work/tls.crt", "--resolve",
+                        "hello.example.com:\(port):\(address)", "\(scheme)://hello.example.com",
+                        expecting: "hello-")
+                }
+            } catch {
+                throw Failed("line \(line): \(error)\n\(try await diagnostics(of: address))")
             }
         }
 
         private func fetchRoute(at address: String) async throws {
-            let curl = "curl --silent --include --max-time 1 --noproxy '*' \(address):8080"
             do {
-                try await cluster.waitUntil("\(curl) | grep hello-")
+                try await cluster.waitUntil(
+                    "curl --silent --max-time 1 --noproxy '*' \(address):8080 | grep hello-")
             } catch {
-                let pods = "--namespace kube-system --selector app.kubernetes.io/name=traefik"
-                let evidence = try await cluster.onHost(
-                    """
-                    kubectl logs \(pods) --prefix --tail 12 || true
-                    \(curl) || true
-                    kubectl get pods,endpointslices --all-namespaces --output wide
-                    """)
-                throw Failed("the IngressRoute does not work at \(address):\n\(evidence.output)")
+                throw Failed("\(error)\n\(try await diagnostics(of: "\(address):8080"))")
             }
+        }
+
+        /// Reads the logs from the nodes' disks, because a node may be down.
+        private func diagnostics(of endpoint: String) async throws -> String {
+            try await cluster.onHost(
+                """
+                date; uptime
+                curl --silent --include --max-time 5 --noproxy '*' \
+                    --header Host:hello.example.com \(endpoint) || true
+                cd \(cluster.state)/machines
+                tail --lines 6 */disk/var/log/pods/kube-system_traefik-*/*/*.log || true
+                kubectl get pods,endpointslices --all-namespaces --output wide || true
+                """
+            ).output
         }
 
         private func setPool() async throws {
