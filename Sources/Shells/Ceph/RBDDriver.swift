@@ -98,12 +98,28 @@ package struct RBDDriver: BuiltInDriver {
     }
 
     package func statistics(_ call: CSICall) async throws -> MachineStatistics.FileSystem {
-        try await onThreadOfItsOwn {
-            let path: String = call.point.path()
+        let path: String = call.point.path()
+        if SharedVolumes.isShared(call.point.handle) { return try await Self.usage(ofShared: path) }
+        return try await onThreadOfItsOwn {
             guard call.point.isBlock else { return MachineStatistics.FileSystem(of: path) }
             var figures: MachineStatistics.FileSystem = MachineStatistics.FileSystem()
             figures.capacityBytes = try OSDDisk.size(ofDevice: path)
             return figures
         }
+    }
+
+    /// Read in another process. Not even SIGKILL ends a thread that waits for `ceph-fuse`, so the
+    /// daemon would keep its lock and ports for as long as Ceph is down.
+    private static func usage(ofShared path: String) async throws -> MachineStatistics.FileSystem {
+        let text: String = try await execute(
+            ["stat", "--file-system", "--printf", "%S %b %a %c", path])
+        let numbers: [Int64] = text.splitBytes(separator: " ").compactMap { Int64($0) }
+        guard numbers.count == 4 else { throw StorageError("cannot read the usage of \(path)") }
+        var figures: MachineStatistics.FileSystem = MachineStatistics.FileSystem()
+        figures.capacityBytes = numbers[0] &* numbers[1]
+        figures.availableBytes = numbers[0] &* numbers[2]
+        // CephFS has no limit of inodes.
+        (figures.inodes, figures.inodesFree) = (numbers[3], .max)
+        return figures
     }
 }

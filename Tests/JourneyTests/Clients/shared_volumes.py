@@ -6,6 +6,7 @@ The checks build on each other. Each Pod is named after its node, and writes syn
 import json
 import os
 import subprocess
+import time
 from pathlib import Path
 
 from checks import CHECKS, check, equal, eventually, expect, run
@@ -185,6 +186,25 @@ def missing_packages_are_named():
     on(FIRST, "umount /usr/bin/ceph-fuse")
     writes(FIRST)
     equal(len(runs(FIRST, "ceph-mds")), 1)
+
+
+@check
+def the_daemon_restarts_while_the_mount_hangs():
+    def usage():
+        summary = kubectl("get --raw /api/v1/nodes/machine-1/proxy/stats/summary")
+        return f'"capacityBytes":{32 << 20},' in "".join(summary.split())
+
+    soon("the volume's size is reported", usage)
+    monitor = runs(FIRST, "ceph-mon")[0]
+    on(FIRST, f"kill -STOP {monitor}")
+    try:
+        # The kubelet reads each volume's usage once a minute.
+        time.sleep(65)
+        on(FIRST, "pkill -f '^podmesh run'; flock --wait 20 podmesh/lock true")
+    finally:
+        on(FIRST, f"kill -CONT {monitor}; flock podmesh/lock true")
+        start(FIRST)
+    writes(FIRST)
 
 
 @check
