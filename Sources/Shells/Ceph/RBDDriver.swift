@@ -108,18 +108,18 @@ package struct RBDDriver: BuiltInDriver {
         }
     }
 
-    /// Read in another process. Not even SIGKILL ends a thread that waits for `ceph-fuse`, so the
-    /// daemon would keep its lock and ports for as long as Ceph is down.
+    /// Read in another process, for the reason that ``VolumeHelper`` gives. With `ceph-fuse`, it
+    /// returns only once Ceph responds.
     private static func usage(ofShared path: String) async throws -> MachineStatistics.FileSystem {
         let text: String = try await execute(
             ["stat", "--file-system", "--printf", "%S %b %a %c", path])
-        let numbers: [Int64] = text.splitBytes(separator: " ").compactMap { Int64($0) }
+        let numbers: [UInt64] = text.splitBytes(separator: " ").compactMap { UInt64($0) }
         guard numbers.count == 4 else { throw StorageError("cannot read the usage of \(path)") }
         var figures: MachineStatistics.FileSystem = MachineStatistics.FileSystem()
-        figures.capacityBytes = numbers[0] &* numbers[1]
-        figures.availableBytes = numbers[0] &* numbers[2]
+        figures.capacityBytes = DiskUsage.bytes(of: numbers[1], each: numbers[0])
+        figures.availableBytes = DiskUsage.bytes(of: numbers[2], each: numbers[0])
         // CephFS has no limit of inodes.
-        (figures.inodes, figures.inodesFree) = (numbers[3], .max)
+        (figures.inodes, figures.inodesFree) = (Int64(clamping: numbers[3]), .max)
         return figures
     }
 }

@@ -53,6 +53,15 @@ package struct ReplicatedVolume: Sendable {
         try await client.rbd(["image-meta", "set", image, Self.stampKey, stamp])
     }
 
+    /// Fails this process' backups and restores of shared volumes: it cannot exit while one of them
+    /// waits for `ceph-fuse`. Pods' mounts are elsewhere, and stay.
+    package static func abortMounts(_ configuration: MachineConfiguration) {
+        for name in SharedMount.names {
+            let mount: SharedMount = SharedMount(name: name, files: CephClient(configuration).files)
+            if mount.directory?.hasBytePrefix(CephFiles.run + "/") == true { mount.abortIfOwn() }
+        }
+    }
+
     private func lease(_ image: String) async throws -> ImageLease {
         // The daemon may be releasing what an interrupted command has left.
         for _ in 0..<20 {

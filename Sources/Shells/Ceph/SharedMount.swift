@@ -108,6 +108,11 @@ struct SharedMount: Sendable {
         return id
     }
 
+    /// Makes all calls on the mount fail, if this process has started its `ceph-fuse`.
+    func abortIfOwn() {
+        if let pid = daemon().pid, waitpid(pid, nil, WNOHANG) == 0 { kill(pid, SIGKILL) }
+    }
+
     /// Returns whether a client was there and has ended in order.
     ///
     /// - Parameter isForced: gives up the writes that are still buffered.

@@ -112,20 +112,25 @@ package struct DaemonRunner: Sendable {
             \(configuration.name) serves \
             https://\(configuration.address):\(configuration.api.port)
             """)
+        let work: Task<Void, Never> = Task { await runJobsAndWatches(shell, networkWatch) }
+        await waitForStop(shell, server)
+        await shell.dns.handOver()
+        runtime.shutDown()
+        if await !cancel(work) { logger.warning("exiting although an operation has not finished") }
+        ReplicatedVolume.abortMounts(configuration)
+        if let reason = await expulsion(of: shell, clones) { throw reason }
+    }
+
+    private func runJobsAndWatches(_ shell: DaemonShell, _ networkWatch: NetworkWatch) async {
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { try? await runtime.run() }
+            group.addTask { try? await shell.runtime.run() }
             group.addTask { await shell.jobs.run() }
             let watch: RuntimeWatch = RuntimeWatch(configuration: configuration, shell: shell)
             group.addTask { await watch.watchReadiness() }
             group.addTask { await watch.watchExits() }
             group.addTask { await networkWatch.run() }
-            group.addTask { await StaticPodWatch(configuration, shell, logger).run() }
-            await waitForStop(shell, server)
-            await shell.dns.handOver()
-            runtime.shutDown()
-            group.cancelAll()
+            group.addTask { await StaticPodWatch(configuration, shell, shell.logger).run() }
         }
-        if let reason = await expulsion(of: shell, clones) { throw reason }
     }
 
     // MARK: Parts
@@ -371,6 +376,19 @@ package struct DaemonRunner: Sendable {
             _ = await signals.first { _ in true }
         }
         for source in sources { source.cancel() }
+    }
+
+    /// Returns whether the work has ended within two seconds. It may wait for a hung mount, while
+    /// the node's lease runs out.
+    private func cancel(_ work: Task<Void, Never>) async -> Bool {
+        work.cancel()
+        let timer: Task<Void, any Error> = Task { try await Task.sleep(for: .seconds(2)) }
+        Task {
+            await work.value
+            timer.cancel()
+        }
+        _ = await timer.result
+        return timer.isCancelled
     }
 
     /// Why the machine had to end; nil when somebody told it to.

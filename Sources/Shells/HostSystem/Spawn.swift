@@ -75,7 +75,7 @@ package struct Spawn {
     }
 
     /// Waits for a child to end, and returns whether it succeeded.
-    static func wait(for process: Int32) -> Bool {
+    package static func wait(for process: Int32) -> Bool {
         var status: Int32 = -1
         while waitpid(process, &status, 0) < 0, errno == EINTR { continue }
         return status == 0

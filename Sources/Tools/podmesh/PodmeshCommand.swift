@@ -27,7 +27,7 @@ struct PodmeshCommand: AsyncParsableCommand {
             MembersCommand.self, StatusCommand.self, KeyringCommand.self, SnapshotCommand.self,
             TokenCommand.self, KubeconfigCommand.self, SimulateCommand.self, BenchCommand.self,
             ValidateCommand.self, CompletionCommand.self, VersionCommand.self, GuardCommand.self,
-            HoldDNSCommand.self,
+            HoldDNSCommand.self, PrepareVolumeCommand.self,
         ])
 }
 

@@ -6,7 +6,6 @@ The checks build on each other. Each Pod is named after its node, and writes syn
 import json
 import os
 import subprocess
-import time
 from pathlib import Path
 
 from checks import CHECKS, check, equal, eventually, expect, run
@@ -73,10 +72,10 @@ def handle(name):
     return "cephfs-" + kubectl(f"get pvc {name} --output jsonpath={{.metadata.uid}}")
 
 
-def pod(machine):
+def pod(machine, name=None):
     mounts = [
         {"name": "data", "mountPath": "/data"},
-        {"name": "data", "mountPath": "/part", "subPath": "part"},
+        {"name": "data", "mountPath": "/part", "subPath": name or "part"},
     ]
     container = {"name": "main", "image": "busybox", "command": ["sh", "-c", WRITER]}
     spec = {
@@ -86,7 +85,7 @@ def pod(machine):
         "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "files"}}],
         "containers": [{**container, "volumeMounts": mounts}],
     }
-    apply("Pod", machine.name, spec)
+    apply("Pod", name or machine.name, spec)
 
 
 def inside(machine, line):
@@ -166,6 +165,19 @@ def delete_pods():
     )
 
 
+def restart_while_waiting(signal, program, frozen):
+    """Ends the daemon once a thread of the program waits for either client of CephFS."""
+    stacks = f"for pid in $(pgrep -f '^{program} '); do cat /proc/$pid/task/*/stack; done"
+    try:
+        soon(f"{program} hangs", lambda: on(FIRST, f"{stacks} | grep -E ' (fuse|ceph)_'"))
+        on(FIRST, f"pkill -{signal} -f '^podmesh run'; flock --wait 20 podmesh/lock true")
+        start(FIRST)
+        soon("the API is back", lambda: kubectl("get pvc files"))
+    finally:
+        on(FIRST, f"kill -CONT {frozen}")
+    writes(FIRST)
+
+
 @check
 def missing_packages_are_named():
     has_kernel_client = os.path.exists("/sys/module/ceph")
@@ -197,14 +209,55 @@ def the_daemon_restarts_while_the_mount_hangs():
     soon("the volume's size is reported", usage)
     monitor = runs(FIRST, "ceph-mon")[0]
     on(FIRST, f"kill -STOP {monitor}")
-    try:
-        # The kubelet reads each volume's usage once a minute.
-        time.sleep(65)
-        on(FIRST, "pkill -f '^podmesh run'; flock --wait 20 podmesh/lock true")
-    finally:
-        on(FIRST, f"kill -CONT {monitor}; flock podmesh/lock true")
-        start(FIRST)
-    writes(FIRST)
+    restart_while_waiting("TERM", "stat", monitor)
+
+
+@check
+def the_daemon_is_killed_while_a_subpath_hangs():
+    server, writer = runs(FIRST, "ceph-mds")[0], on(FIRST, "pgrep --oldest --uid 1001").strip()
+    # A write that hangs would hold the directory's lock, and keep other calls from the client.
+    on(FIRST, f"kill -STOP {writer}; sleep 3")
+    inside(FIRST, "ls -lR /data; sync /data")
+    on(FIRST, f"kill -STOP {server}")
+    pod(FIRST, "late")
+    restart_while_waiting("KILL", "podmesh", f"{server} {writer}")
+    soon("the Pod starts", lambda: kubectl("exec late -- sh -c 'echo text | tee /part/file'"))
+    equal(inside(FIRST, "cat /data/late/file"), "text\n")
+    kubectl("delete pod late")
+
+
+@check
+def a_subpath_does_not_leave_the_volume():
+    inside(FIRST, "ln -s /etc /data/link")
+    pod(FIRST, "link")
+    event("Failed", "failed to prepare subPath")
+    kubectl("delete pod link")
+
+
+@check
+def the_daemon_restarts_while_a_backup_hangs():
+    def set_repository(path):
+        patch = json.dumps({"data": {"restic.repository": path}})
+        kubectl(f"-n kube-system patch configmap podmesh-settings --patch '{patch}'")
+
+    monitor, client = runs(FIRST, "ceph-mon")[0], runs(FIRST, "ceph-fuse")
+    # This is Ceph's last command before the backup opens the mounted snapshot.
+    wrapper = f"""#!/bin/sh
+        /var/lib/ceph-original "$@" || exit
+        case "$*" in *"set podmesh/snapshot-readers"*)
+            kill -STOP {monitor}; umount --lazy /usr/bin/ceph
+        esac"""
+    on(FIRST, f"mkdir repository; cp /usr/bin/ceph ceph-original; echo '{wrapper}' >wrapper")
+    on(FIRST, "chmod +x wrapper; mount --bind wrapper /usr/bin/ceph")
+    password = "--from-literal RESTIC_PASSWORD=correct-horse-battery"
+    kubectl(f"-n kube-system create secret generic podmesh-backup {password}")
+    set_repository("/var/lib/repository")
+    FIRST.serve("podmesh backup now")
+    soon("the monitor is frozen", lambda: "T" in on(FIRST, f"ps -o state= {monitor}"))
+    restart_while_waiting("TERM", "podmesh", monitor)
+    on(FIRST, "podmesh backup now --pvc files")
+    equal(runs(FIRST, "ceph-fuse"), client)
+    set_repository(None)
 
 
 @check

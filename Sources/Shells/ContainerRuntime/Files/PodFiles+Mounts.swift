@@ -40,6 +40,17 @@ extension PodFiles {
         }
     }
 
+    /// Touches no mount, since it may hang.
+    static func isFUSEMount(_ path: String) throws -> Bool {
+        guard let path = try resolved(path) else { return false }
+        let table: [UInt8] = try SystemFile.bytes(of: "/proc/self/mounts")
+        return table.split(separator: UInt8(ascii: "\n")).contains { line in
+            let fields: [ArraySlice<UInt8>] = line.split(separator: UInt8(ascii: " "), maxSplits: 3)
+            return fields.count > 2 && fields[2].starts(with: "fuse".utf8)
+                && unescaped(fields[1]) == path
+        }
+    }
+
     /// The path as the mount table spells it; nil when its parent does not exist. The last
     /// component is not resolved: it may be the mount of an NFS server that is down.
     private static func resolved(_ path: String) throws -> String? {

@@ -59,13 +59,13 @@ enum PodFiles {
         case .emptyDirectory(let path, let group):
             try makeEmptyDirectory(path, group: group)
         case .group(let path, let group, let onlyOnMismatch):
-            try VolumeGroup(group).take(path, onlyOnMismatch: onlyOnMismatch)
+            try VolumeHelper.setGroup(group, of: path, onlyOnMismatch: onlyOnMismatch)
         case .kubeletDirectory(let uid, let volumes):
             try KubeletPodDirectory(uid: uid).create(with: volumes)
         case .subPath(let volume, let path, let target, let reason):
             do {
-                try SubPath.bind(path, of: volume, to: target)
-            } catch is SystemError {
+                try VolumeHelper.bind(path, of: volume, to: target)
+            } catch {
                 throw Kubelet.RuntimeError(.misconfigured, reason)
             }
         }
