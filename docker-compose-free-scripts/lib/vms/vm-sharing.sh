@@ -45,7 +45,10 @@ test_sharing() {
     in_sharer 1 'umask 007; touch /data/lock; echo shared | dd of=/part/file conv=fsync'
     expect "another user on another node reads the file" in_sharer 2 'grep shared /data/part/file'
     fill='dd if=/dev/zero of=/part/zeros bs=1M count=48'
-    expect "the size is enforced" in_sharer 2 "$fill 2>&1 | grep 'quota exceeded'"
+    # The kernel's client learns the usage from the metadata server, which counts every 5 s.
+    in_sharer 2 "$fill || true; sleep 10"
+    expect "the size is enforced" in_sharer 2 \
+        "dd if=/dev/zero bs=1M count=1 2>&1 >>/part/zeros | grep 'quota exceeded'"
     kubectl patch pvc files --patch '{"spec":{"resources":{"requests":{"storage":"128Mi"}}}}'
     await "the size grows" in_sharer 2 "$fill; rm /part/zeros"
     await "an export has the file" on 3 \
