@@ -453,7 +453,13 @@ def the_last_volume_takes_the_metadata_server_along():
     expect(all(remains()) and runs(FIRST, "ceph-mds"))
     delete_pods()
     kubectl("delete pvc files")
-    soon("it stops", lambda: not runs(FIRST, "ceph-mds"))
+    try:
+        soon("it stops", lambda: not runs(FIRST, "ceph-mds"))
+    except AssertionError:
+        print(kubectl("describe pv"))
+        logs = "/run/podmesh/ceph/*.pid /var/log/podmesh.log /var/log/podmesh-ceph-mds.log"
+        print(on(FIRST, f"ps axo pid,etime,stat,comm; rbd {CONF} ls; tail -n 40 {logs}"))
+        raise
     equal(remains(), (False, False))
     on(FIRST, "podmesh storage disable")
 
