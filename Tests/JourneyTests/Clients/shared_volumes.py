@@ -207,9 +207,11 @@ def the_daemon_restarts_while_the_mount_hangs():
         return f'"capacityBytes":{32 << 20},' in "".join(summary.split())
 
     soon("the volume's size is reported", usage)
-    monitor = runs(FIRST, "ceph-mon")[0]
+    monitor, client = runs(FIRST, "ceph-mon")[0], runs(FIRST, "ceph-fuse")
     on(FIRST, f"kill -STOP {monitor}")
     restart_while_waiting("TERM", "stat", monitor)
+    # That daemon had started it, like the backups' clients that it kills.
+    equal(runs(FIRST, "ceph-fuse"), client)
 
 
 @check
