@@ -21,15 +21,31 @@ struct CephProcess: Sendable {
 
     /// Nil unless it runs.
     var pid: Int32? {
-        guard let pid = (try? SystemFile.text(of: pidFile)).flatMap({ Int32($0) }), pid > 1,
-            let command = try? SystemFile.text(of: "/proc/\(pid)/comm"),
+        guard let text = try? SystemFile.text(of: pidFile) else { return nil }
+        // The file stays empty if podmesh ends in the middle of `start`, or `/run` is full.
+        let candidates: [Int32] = Int32(text).map { [$0] } ?? Self.rootProcessesOfHost
+        return candidates.first(where: matches)
+    }
+
+    /// Leaves out containers and other users, who can give a process any name.
+    private static var rootProcessesOfHost: [Int32] {
+        let namespace: String? = FileTree.target(of: "/proc/self/ns/mnt")
+        return ((try? FileTree.entries(of: "/proc")) ?? []).compactMap { Int32($0) }.filter {
+            FileTree.target(of: "/proc/\($0)/ns/mnt") == namespace
+                && (try? SystemFile.text(of: "/proc/\($0)/status"))?.containsBytes("\nUid:\t0\t")
+                    == true
+        }
+    }
+
+    private func matches(_ pid: Int32) -> Bool {
+        guard pid > 1, let command = try? SystemFile.text(of: "/proc/\(pid)/comm"),
             // A metadata server restarts itself through /proc/self/exe, and renames itself later.
             command == words[0].prefix(15) + "\n" || (command, words[0]) == ("exe\n", "ceph-mds")
-        else { return nil }
+        else { return false }
         waitpid(pid, nil, WNOHANG)
         // Empty for a zombie, and another's where the number has been reused.
         let line: String? = try? SystemFile.text(of: "/proc/\(pid)/cmdline")
-        return line?.contains(words[words.count - 1]) == true ? pid : nil
+        return line?.contains(words[words.count - 1]) == true
     }
 
     func limitLog() {
@@ -77,6 +93,8 @@ struct CephProcess: Sendable {
             try? await poll(for: .seconds(10), each: .milliseconds(20), or: "") {
                 // Its files are closed only when its last thread has ended.
                 pid == nil && (try? Folder.list("/proc/\(running)/task"))?.count ?? 0 <= 1
+                    // `pid` is also nil for a moment while it executes itself again.
+                    && FileTree.target(of: "/proc/\(running)/exe") == nil
             }
             guard pid == nil else { continue }
             unlink(pidFile)
