@@ -66,7 +66,8 @@ test_affinity() {
 test_reset() {
     node=$1
     traces='podmesh\|containerd-shim\|netns/cni'
-    set -- 'ps -e -o comm' 'ip link' 'nft list tables' 'cat /proc/mounts'
+    # An idle kernel thread keeps the name of its last workqueue, which may be WireGuard's.
+    set -- 'ps --deselect --ppid 2 -o comm' 'ip link' 'nft list tables' 'cat /proc/mounts'
     for probe; do expect "$probe shows the node" on "$node" "$probe | grep -q '$traces'"; done
     on "$node" podmesh reset --yes
     for probe; do expect "$probe is clean" lacks "$traces" on "$node" "$probe"; done
