@@ -19,12 +19,22 @@ struct CephProcess: Sendable {
     private var pidFile: String { "\(CephFiles.run)/\(name).pid" }
     var log: String { "/var/log/podmesh-\(words[0]).log" }
 
-    /// Nil unless it runs.
+    /// Nil unless it runs. Completes a start that was interrupted.
     var pid: Int32? {
         guard let text = try? SystemFile.text(of: pidFile) else { return nil }
+        if let recorded = Int32(text) { return matches(recorded) ? recorded : nil }
         // The file stays empty if podmesh ends in the middle of `start`, or `/run` is full.
-        let candidates: [Int32] = Int32(text).map { [$0] } ?? Self.rootProcessesOfHost
-        return candidates.first(where: matches)
+        let record: File? = try? File(opening: pidFile, O_WRONLY)
+        guard let found = Self.rootProcessesOfHost.first(where: matches) else { return nil }
+        if let record { try? Self.completeStart(of: found, record: record) }
+        return found
+    }
+
+    /// Writes the PID last, so that the other steps are repeated if podmesh ends before.
+    private static func completeStart(of pid: Int32, record: File) throws {
+        Systemd.leaveUnit(forCgroup: "podmesh-ceph", process: pid)
+        try? File(opening: "/proc/\(pid)/oom_score_adj", O_WRONLY).write(Array("-999".utf8))
+        try record.write(Array("\(pid)".utf8))
     }
 
     /// Leaves out containers and other users, who can give a process any name.
@@ -68,9 +78,7 @@ struct CephProcess: Sendable {
             let arenas: [String] = words[0].hasBytePrefix("ceph-") ? ["MALLOC_ARENA_MAX=1"] : []
             let pid: Int32 = try DetachedProcess.start(
                 program, words, environment: Self.environment + arenas, log: log)
-            try record.write(Array("\(pid)".utf8))
-            Systemd.leaveUnit(forCgroup: "podmesh-ceph", process: pid)
-            try? File(opening: "/proc/\(pid)/oom_score_adj", O_WRONLY).write(Array("-999".utf8))
+            try Self.completeStart(of: pid, record: record)
         }
     }
 

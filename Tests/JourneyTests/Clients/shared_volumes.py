@@ -203,15 +203,17 @@ def missing_packages_are_named():
 @check
 def a_server_whose_pid_was_not_recorded_is_adopted():
     server = runs(FIRST, "ceph-mds")
+    record = "/run/podmesh/ceph/mds.pid"
     # The state after a daemon has ended in the middle of the server's start.
-    on(FIRST, ": >/run/podmesh/ceph/mds.pid; sleep 10")
+    on(FIRST, f": >{record}; sleep 10")
     equal(runs(FIRST, "ceph-mds"), server)
+    equal(on(FIRST, f"cat {record}").split(), server)
     # Neither a container's process nor another user's may be taken for it.
     on(FIRST, "cp /bin/sh ceph-mds")
     for wrapper in "unshare --mount", "setpriv --reuid 1005":
         FIRST.serve(f"{wrapper} /var/lib/ceph-mds -c 'sleep 600; true' {CONF}")
     soon("both run", lambda: len(runs(FIRST, "/var/lib/ceph-mds")) == 2)
-    on(FIRST, f"kill -KILL {server[0]}")
+    on(FIRST, f": >{record}; kill -KILL {server[0]}")
     soon("it is replaced", lambda: runs(FIRST, "ceph-mds") not in ([], server))
     on(FIRST, "pkill --full '^/var/lib/ceph-mds '")
     writes(FIRST)
