@@ -516,7 +516,12 @@ final class World {
             } else if name.hasPrefix("$setElementOrder/") {
                 continue
             } else if let list = value.array {
-                result[name] = .array(list.filter { $0["$patch"] == nil })
+                let key = ["podIPs": "ip", "hostIPs": "ip", "addresses": "type"][name]
+                let kept = (base[name]?.array ?? []).filter { old in
+                    guard let key else { return false }
+                    return !list.contains { $0["$patch"] == "replace" || $0[key] == old[key] }
+                }
+                result[name] = .array(list.filter { $0["$patch"] == nil } + kept)
             } else if value.object != nil {
                 result[name] = merge(base[name] ?? [:], value)
             } else {

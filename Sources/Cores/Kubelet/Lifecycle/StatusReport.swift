@@ -76,16 +76,18 @@ extension JSON {
 
     /// A patch that makes the API's status the desired one and leaves other writers' conditions
     /// alone. Members that went away are removed by null, addresses replaced as a list.
+    ///
+    /// `current` decides only the order: it lacks a write that timed out, or was sent before a
+    /// restart, and commits later.
     static func statusPatch(_ desired: JSON, over current: JSON) -> JSON {
         var patch = desired
-        for name in ownMembers where desired[name] == nil && current[name] != nil {
+        for name in ownMembers where desired[name] == nil {
             patch[name] = .null
         }
         let known = current["conditions"]?.array ?? []
         let conditions = (desired["conditions"]?.array ?? []).map { condition in
             var result = condition
-            let old = known.first { $0["type"] == condition["type"] }
-            for name in ["reason", "message"] where condition[name] == nil && old?[name] != nil {
+            for name in ["reason", "message"] where condition[name] == nil {
                 result[name] = .null
             }
             return result
@@ -95,18 +97,17 @@ extension JSON {
         if known.map({ $0["type"] }).filter(order.contains) != order {
             patch["$setElementOrder/conditions"] = .array(order.map { ["type": $0 ?? ""] })
         }
-        let passing = ownConditions.filter { type in
-            let named = { (condition: JSON) in condition["type"]?.string == type }
-            return known.contains(where: named) && !conditions.contains(where: named)
-        }
+        let passing = ownConditions.filter { !order.contains(.string($0)) }
         let changes = conditions + passing.map { ["$patch": "delete", "type": .string($0)] }
-        if !changes.isEmpty { patch["conditions"] = .array(changes) }
+        patch["conditions"] = .array(changes)
         for name in ["podIPs", "hostIPs"] {
-            guard let before = current[name]?.array, before != desired[name]?.array ?? []
-            else { continue }
-            let after = desired[name]?.array ?? []
-            patch[name] = .array([["$patch": "replace"]] + after)
+            patch[name] = desired[name]?.array.map(replacement) ?? JSON.null
         }
         return patch
+    }
+
+    /// A list that a strategic merge patch does not merge with the stored one.
+    static func replacement(_ elements: [JSON]) -> JSON {
+        .array([["$patch": "replace"]] + elements)
     }
 }

@@ -223,8 +223,9 @@ struct NodeReporter: Sendable {
         guard desired != sent || isPeriodOver else { return nil }
         sent = desired
         isWritingStatus = true
-        return .patch(
-            node.key, ["status": Self.stamped(desired, wall)], subresource: "status")
+        var status: JSON = Self.stamped(desired, wall)
+        status["addresses"] = desired["addresses"]?.array.map(JSON.replacement)
+        return .patch(node.key, ["status": status], subresource: "status")
     }
 
     // MARK: The document
