@@ -66,4 +66,19 @@ import Testing
         let addresses = world.objects[key]?["status"]?["addresses"]?.array
         #expect(addresses?.map { $0["type"] } == ["InternalIP", "Hostname"])
     }
+
+    @Test(arguments: ["true", "false"])
+    func anAnnotationKeepsPatchedInAddresses(value: String) {
+        let key = ObjectKey(.nodes, name: "machine-1")
+        let name: JSON = ["type": "ExternalDNS", "address": "node.example.com"]
+        world.run(for: .seconds(1))
+        world.objects[key]?["status"]?["addresses"] = [name]
+        world.objects[key]?["metadata"]?["annotations"]?["podmesh.io/keep-addresses"] =
+            .string(value)
+        world.restartDaemon()
+        world.run(for: .seconds(1))
+        let node = Node(world.objects[key] ?? [:])
+        #expect(node.internalAddress == "10.0.0.1")
+        #expect(node.json["status"]?["addresses"]?.array?.contains(name) == (value == "true"))
+    }
 }

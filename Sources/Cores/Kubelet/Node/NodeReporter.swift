@@ -5,6 +5,9 @@ import Objects
 /// Creates this machine's Node and keeps its status true. That the machine lives is gossip's
 /// to say; here the Node is written on change and at a slow period.
 struct NodeReporter: Sendable {
+    /// Keeps the entries of `status.addresses` that others have patched in.
+    private static let keepAddressesAnnotation: String = "podmesh.io/keep-addresses"
+
     private let configuration: KubeletConfiguration
     var machine: MachineFacts? { didSet { isStale = true } }
     var isRuntimeReady = false { didSet { isStale = true } }
@@ -224,7 +227,9 @@ struct NodeReporter: Sendable {
         sent = desired
         isWritingStatus = true
         var status: JSON = Self.stamped(desired, wall)
-        status["addresses"] = desired["addresses"]?.array.map(JSON.replacement)
+        if node.metadata.annotations[Self.keepAddressesAnnotation] != "true" {
+            status["addresses"] = desired["addresses"]?.array.map(JSON.replacement)
+        }
         return .patch(node.key, ["status": status], subresource: "status")
     }
 
