@@ -48,7 +48,7 @@ def failure(machine, command, saying):
 
 
 def stop(machine):
-    machine.run(f"kill $(pgrep --full '^podmesh run'); flock {DATA}/lock true")
+    machine.run(f"kill $(pgrep --oldest --full '^podmesh run'); flock {DATA}/lock true")
 
 
 def start(machine):

@@ -213,7 +213,7 @@ def interrupt_export(claim, signal):
         cd {scene.inside}; rm -f cut.*
         (podmesh storage export -n shop {claim} cut.tar || echo "exit $?") >cut.log 2>&1 &
         until [ -s cut.tar.part ] || [ -s cut.log ]; do sleep 0.02; done
-        pgrep -f '^podmesh storage export' >cut.pid; kill -{signal} $(cat cut.pid)
+        pgrep -of '^podmesh storage export' >cut.pid; kill -{signal} $(cat cut.pid)
         {RBD} ls --long | grep @export
     """)
 

@@ -134,7 +134,7 @@ def scattered_writes():
 def during_pause(script):
     """`thawed` waits for the end of the pause."""
     backup = subprocess.Popen(Machine(NODE).line(f"{BACK_UP} >/dev/null 2>&1"))
-    steps = f"""daemon=$(pgrep --full '^podmesh run')
+    steps = f"""daemon=$(pgrep --oldest --full '^podmesh run')
         until read -r uid </run/podmesh/backup/paused; [ "$uid" ]; do sleep 0.01; done 2>/dev/null
         cd /sys/fs/cgroup
         state="freezer/*/*/*$uid/freezer.state */*/*$uid/cgroup.events"

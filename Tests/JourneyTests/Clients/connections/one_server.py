@@ -7,7 +7,7 @@ from machines import Machine
 from stage import POSTGRES, WEB, Stage, script
 
 SERVER, BACKEND, FRONTEND = "machine-1", "machine-2", "machine-3"
-STOP = "daemon=$(pgrep --full '^podmesh run'); kill $daemon; tail --pid $daemon -f /dev/null"
+STOP = "daemon=$(pgrep -of '^podmesh run'); kill $daemon; tail --pid $daemon -f /dev/null"
 
 
 def start(stage):

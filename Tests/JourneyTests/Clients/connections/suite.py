@@ -39,7 +39,7 @@ def partition():
         start_waiting_pod(stage)
         # The kernel of a paused VM is silent, too. The scripts would take too long to keep to 2 s.
         stage.start = time.time()
-        Machine(stage.victim).run("""daemon=$(pgrep --full '^podmesh run')
+        Machine(stage.victim).run("""daemon=$(pgrep --oldest --full '^podmesh run')
             nft 'table ip frozen {
                 chain arriving { type filter hook prerouting priority -500; iifname eth0 drop; }
                 chain leaving { type filter hook postrouting priority 500; oifname eth0 drop; }; }'
@@ -105,7 +105,7 @@ def fail_over(device, setting):
     for machine in map(Machine, [*SERVERS, WORKER]):
         machine.run(f"""cd /etc/podmesh
             sed -Ei '/^network:/{{n; s/^ +/&{setting}\\n&/}}' config.yaml
-            daemon=$(pgrep --full '^podmesh run')
+            daemon=$(pgrep --oldest --full '^podmesh run')
             kill $daemon; while [ -e /proc/$daemon ]; do sleep 0.1; done; podmesh up""")
     routes = f"ip route show dev {device}"
     eventually(device, lambda: equal(len(Machine(WORKER).run(routes).splitlines()), 3))
