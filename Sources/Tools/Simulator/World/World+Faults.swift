@@ -121,9 +121,10 @@ extension World {
             isolate(number, isDeafOnly: true)
             schedule(.heal(number), after: span)
         case .cutPath(let from, let to, let span):
-            guard let receiver = resolve(to), let sender = target(from, nil, "cannot reach"),
-                sender != receiver
+            guard let drawn = resolve(to), let sender = target(from, nil, "cannot reach"),
+                machines.count > 1
             else { return }
+            let receiver: Int = drawn == sender ? (drawn + 1) % machines.count : drawn
             coverage.note(.oneWayCut)
             trace.note(
                 "no longer reaches \(machines[receiver].name)", machines[sender].name.text, at: now)
