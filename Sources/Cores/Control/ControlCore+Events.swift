@@ -43,23 +43,19 @@ extension ControlCore {
     }
 
     /// Records a warning about an object that exists.
-    mutating func warn(
-        _ key: ObjectKey, _ reason: String, _ message: String, _ now: Instant,
-        _ out: inout Outbox<ControlEffect>
-    ) {
-        guard let object = state.record(key), !object.isBeingDeleted else { return }
+    mutating func warn(_ key: ObjectKey, _ reason: String, _ message: String, _ now: Instant) {
+        guard isLeading, let object = state.record(key), !object.isBeingDeleted else { return }
         let draft: EventDraft = EventDraft(
             about: key, uid: object.uid, isWarning: true, reason: reason,
             message: EventDraft.brief(message), component: "podmesh")
-        record(draft, by: .account(.node), now, &out)
+        record(draft, by: .account(.node), now)
     }
 
     /// Writes an Event, or raises the count of an earlier one. Its answer is not waited for.
     ///
     /// - Parameter isDone: whether it tells of a write that was done, which is always news.
     mutating func record(
-        _ draft: EventDraft, by user: ControlUser, _ now: Instant,
-        _ out: inout Outbox<ControlEffect>, isDone: Bool = false
+        _ draft: EventDraft, by user: ControlUser, _ now: Instant, isDone: Bool = false
     ) {
         let identity = EventMemory.Identity(draft)
         guard isDone || isNews(draft, now) else { return }
@@ -75,7 +71,7 @@ extension ControlCore {
             let patch: JSON = [
                 "count": .integer(entry.count), "lastTimestamp": .string(wall.rfc3339),
             ]
-            out.append(.write(tickets.next(), .patch(key, patch), by: user))
+            writeEvent(.patch(key, patch), by: user)
             return
         }
         let name = "\(draft.key.name.prefix(230)).\(eventNames.next(wall, &random))"
@@ -83,6 +79,10 @@ extension ControlCore {
             identity, EventMemory.Entry(name: name, count: 1, lastWritten: now),
             countMax: configuration.rememberedEventsMax)
         let event: JSON = draft.json(name: name, wall: wall)
-        out.append(.write(tickets.next(), .create(.events, event), by: user))
+        writeEvent(.create(.events, event), by: user)
+    }
+
+    private mutating func writeEvent(_ request: ObjectWrite, by user: ControlUser) {
+        writes.append(.init(ticket: tickets.next(), request: request, user: user), of: user)
     }
 }

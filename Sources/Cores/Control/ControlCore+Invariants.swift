@@ -27,6 +27,8 @@ extension ControlCore {
     package var queueSizes: [(name: String, size: Int, bound: Int)] {
         [
             ("control.writes", flights.count, flightsMax),
+            // While reconciling pauses, each write in flight can still add an Event.
+            ("control.unsent", writes.count, 2 * flightsMax + configuration.burstMax),
             ("control.reports", reports.waitingCount, state.pods.count),
             ("control.events", events.entries.count, 2 * configuration.rememberedEventsMax),
         ]

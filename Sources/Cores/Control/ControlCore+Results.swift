@@ -13,20 +13,18 @@ extension ControlCore {
         let remaining = (flightCounts[flight.item] ?? 1) - 1
         flightCounts[flight.item] = remaining > 0 ? remaining : nil
         switch result {
-        case .success(let document): onSuccess(flight, document, now, &out)
+        case .success(let document): onSuccess(flight, document, now)
         case .failure(let error): onRefusal(flight, error, now, &out)
         }
         if remaining <= 0, blocked.remove(flight.item) != nil { enqueue(flight.item) }
     }
 
-    private mutating func onSuccess(
-        _ flight: Flight, _ document: JSON, _ now: Instant, _ out: inout Outbox<ControlEffect>
-    ) {
+    private mutating func onSuccess(_ flight: Flight, _ document: JSON, _ now: Instant) {
         refusals[flight.item] = nil
         let metadata = ObjectMeta(document["metadata"] ?? [:])
         if var draft = flight.event {
             if draft.ending == .name { draft.message += metadata.name }
-            record(draft, by: flight.item.user, now, &out, isDone: true)
+            record(draft, by: flight.item.user, now, isDone: true)
         }
         switch flight.write {
         case .create(let resource, _):
@@ -78,14 +76,14 @@ extension ControlCore {
         if let change { markDirty(change) }
         if var draft = flight.failureEvent, !Self.isDone(flight.write, error) {
             if draft.ending == .refusal { draft.message += error.message }
-            record(draft, by: flight.item.user, now, &out)
+            record(draft, by: flight.item.user, now)
         }
         let count = (refusals[flight.item]?.count ?? 0) + 1
         refusals[flight.item] = Refusals(count: count, message: error.message)
         // A first rejection may only mean that the controller's view was outdated.
         if flight.failureEvent == nil, count > 2, [400, 403, 413, 422].contains(error.code) {
             let message: String = "The API rejects a controller's write: \(error.message)"
-            warn(flight.item.key, "FailedSync", message, now, &out)
+            warn(flight.item.key, "FailedSync", message, now)
         }
         out.append(.mark("control.refused.\(error.reason.rawValue)"))
         deadlines.schedule(flight.item, at: now + pause(after: count, error.reason))
@@ -113,6 +111,7 @@ extension ControlCore {
         trimFlightOrder()
         while let ticket = flightOrder.first, let flight = flights[ticket], flight.deadline <= now {
             out.append(.mark("control.write-timed-out"))
+            writes.cancel(ticket)
             let error = StatusError(.timeout, "the write timed out")
             onFinished(ticket, .failure(error), now, &out)
             trimFlightOrder()

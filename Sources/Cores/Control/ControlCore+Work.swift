@@ -20,7 +20,8 @@ extension ControlCore {
         var left = budget.flatMap { $0.at == now ? $0.left : nil } ?? configuration.workPerTurnMax
         defer { budget = (left, now) }
         isOverBudget = false
-        while flights.count < configuration.writesInFlightMax {
+        writes.send(into: &out)
+        while max(flights.count, writes.count) < configuration.writesInFlightMax {
             guard left > 0 else {
                 isOverBudget = !queue.isEmpty || !unreviewed.isEmpty
                 if isOverBudget { out.append(.mark("control.step-bound-reached")) }
@@ -42,9 +43,10 @@ extension ControlCore {
             if let pause = deadlines[item], pause > now, refusals[item] != nil {
                 continue
             }
-            let writes = flights.count
+            let before = flights.count
             reconcile(item, now, &out)
-            left -= 1 + flights.count - writes
+            writes.send(into: &out)
+            left -= 1 + flights.count - before
         }
         out.append(.mark("control.writes-bound-reached"))
     }
@@ -80,7 +82,7 @@ extension ControlCore {
         }
         // A user's list may give rise to thousands, of which so many would not be remembered.
         for draft in result.events.prefix(configuration.burstMax) {
-            record(draft, by: item.user, now, &out)
+            record(draft, by: item.user, now)
         }
         for proposal in result.proposals { issue(proposal, of: item, now, &out) }
         // Nothing is left to retry. The object may be gone, so no later write would clear this.
@@ -130,7 +132,12 @@ extension ControlCore {
         flights[ticket] = flight
         flightOrder.append(ticket)
         flightCounts[item, default: 0] += 1
-        out.append(.write(ticket, proposal.write, by: item.user(of: proposal.write)))
+        let user: ControlUser = item.user(of: proposal.write)
+        if item.controller.isPaced {
+            writes.append(.init(ticket: ticket, request: proposal.write, user: user), of: item.user)
+        } else {
+            out.append(.write(ticket, proposal.write, by: user))
+        }
         if let change { markDirty(change) }
     }
 

@@ -29,6 +29,8 @@ package struct ControlCore: Sendable {
     private var wallReadAt: Instant?
     var tickets = TicketCounter()
     var queue = WorkQueue()
+    var writes: WritePacer
+    package var hasUnsentWrites: Bool { writes.hasUnsent }
     var flights: [Ticket: Flight] = [:]
     /// Tickets in the order in which their writes time out; answered ones are passed over.
     var flightOrder: [Ticket] = []
@@ -75,6 +77,7 @@ package struct ControlCore: Sendable {
     package init(configuration: ControlConfiguration, random: Random) {
         self.configuration = configuration
         self.random = random
+        writes = WritePacer(batchMax: configuration.writesPerWakeMax)
         state = ClusterState(isTolerationConfigured: configuration.defaultTolerationSeconds != nil)
         reports = Self.reports(configuration)
     }
@@ -112,8 +115,10 @@ package struct ControlCore: Sendable {
         case .measured(let usage): onMeasured(usage)
         case .signed(let ticket, let answer): onSigned(ticket, answer)
         case .probed(let ticket, let refusal): onProbed(ticket, refusal, now)
-        case .warning(let key, let reason, let message): warn(key, reason, message, now, &out)
-        case .wake: budget = nil
+        case .warning(let key, let reason, let message): warn(key, reason, message, now)
+        case .wake:
+            budget = nil
+            writes.beginBatch()
         }
         defer {
             state.forgetFreshDocuments()
@@ -140,7 +145,7 @@ package struct ControlCore: Sendable {
 
     private var earliestDeadline: Instant? {
         guard isSynced else { return nil }
-        if isOverBudget { return .zero }
+        if isOverBudget || writes.hasUnsent { return .zero }
         let flight = flightOrder.first.flatMap { flights[$0]?.deadline }
         let report = reports.deadline.map { max($0, reportsDue) }
         return [deadlines.deadline, flight, report].lazy.compactMap { $0 }.min()
@@ -224,6 +229,7 @@ package struct ControlCore: Sendable {
         queue = WorkQueue()
         flights = [:]
         flightOrder = []
+        writes = WritePacer(batchMax: configuration.writesPerWakeMax)
         flightCounts = [:]
         blocked = []
         deadlines = DeadlineQueue()

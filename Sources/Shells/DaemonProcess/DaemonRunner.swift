@@ -84,6 +84,7 @@ package struct DaemonRunner: Sendable {
             runtime: runtime, tunnel: MachineTunnel(trust: trust), jobs: JobQueue(),
             frontProxy: shell.frontProxy)
 
+        let pacer: NIOLoopBound<TurnPacer> = try await TurnPacer.start(on: shell.eventLoop)
         let datagrams = try await bindMesh(shell)
         let links = try await bindLinks(shell)
         let auditor = try Auditor(configuration.audit, logger: logger)
@@ -92,7 +93,7 @@ package struct DaemonRunner: Sendable {
         let front = APIFront(shell: shell, routes: routes, auditor: auditor)
         await shell.attach(
             datagrams: datagrams, links: links, front: front, streams: streams,
-            auditor: auditor)
+            auditor: auditor, pacer: pacer)
         let server = try await listen(front, trust, apiLoops)
         await listenAsKubelet(front, trust, apiLoops, logger)
         try await startDNS(shell, on: apiLoops.next())

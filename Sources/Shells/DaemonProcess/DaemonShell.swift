@@ -113,7 +113,7 @@ actor DaemonShell {
     /// Inputs of this turn of the loop; one step takes them all.
     private var inbox: [DaemonInput] = []
     private var isTurnDue = false
-    private var pacer = TurnPacer()
+    private var pacer: TurnPacer?
     /// What other threads hand in.
     private nonisolated let mail = NIOLockedValueBox<[Mail]>([])
     /// What the watches are told in this turn.
@@ -188,8 +188,10 @@ actor DaemonShell {
     /// Connects the parts that need the shell to exist before they do.
     func attach(
         datagrams: NIOLoopBound<DatagramSocket>, links: NIOLoopBound<PeerLinks>,
-        front: APIFront, streams: ContainerStreams, auditor: Auditor?
+        front: APIFront, streams: ContainerStreams, auditor: Auditor?,
+        pacer: NIOLoopBound<TurnPacer>
     ) {
+        self.pacer = pacer.value
         self.auditor = auditor
         scanThreads.start()
         publishView()
@@ -247,10 +249,8 @@ actor DaemonShell {
         inbox.append(input)
         guard !isTurnDue else { return }
         isTurnDue = true
-        if let delay = pacer.takeDelay(at: .now) {
-            eventLoop.scheduleTask(in: .nanoseconds(delay.nanoseconds)) {
-                self.assumeIsolated { $0.turn() }
-            }
+        if let pacer {
+            pacer.schedule { self.assumeIsolated { $0.turn() } }
         } else {
             eventLoop.execute { self.assumeIsolated { $0.turn() } }
         }
@@ -277,7 +277,7 @@ actor DaemonShell {
             backups.wakeup.signal()
         }
         arm(at: now)
-        pacer.noteTurn(from: now, to: .now)
+        pacer?.noteTurn(from: now, to: .now)
     }
 
     private func performEffects() {

@@ -131,6 +131,22 @@ import Testing
         #expect(cluster.writes.count - before == 300)
     }
 
+    @Test(arguments: [false, true])
+    func `the writes of one reconciliation are spread over turns`(isDeposed: Bool) {
+        var cluster = ControlHarness.cluster()
+        let before = cluster.writes.count
+        let many = ControlHarness.workload(.replicaSets, "many", replicas: 100)
+        cluster.user { $0.must(.create(.replicaSets, many)) }
+        #expect((1...32).contains(cluster.writes.count - before))
+        if isDeposed {
+            cluster.feed(.stopped)
+            cluster.lead()
+        }
+        cluster.settle()
+        #expect(cluster.pods("many").count == 100)
+        #expect(cluster.events("SuccessfulDelete") == [])
+    }
+
     @Test(arguments: 0..<8)
     func everyDeploymentComesBackToFullStrength(seed: Int) {
         var cluster = ControlHarness.cluster(machines: 4, seed: UInt64(seed))

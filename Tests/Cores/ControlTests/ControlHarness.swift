@@ -403,5 +403,6 @@ extension ControlCore {
         step(.started, at: now, into: &out)
         step(.loaded(objects.map { ($0.0, StoredObject($0.1)) }), at: now, into: &out)
         step(.synced, at: now, into: &out)
+        while hasUnsentWrites { step(.wake, at: now, into: &out) }
     }
 }

@@ -285,7 +285,9 @@ import Testing
         }
         core.step(.wake, at: deadline, into: &out)
         #expect(out.take().contains(.mark("control.write-timed-out")))
-        core.step(.wake, at: core.deadline ?? .zero, into: &out)
+        let retry = core.deadline ?? .zero
+        core.step(.wake, at: retry, into: &out)
+        while core.hasUnsentWrites { core.step(.wake, at: retry, into: &out) }
         #expect(out.take().count == first)
     }
 

@@ -97,6 +97,7 @@ import Testing
     @Test func `a large Store is reviewed over several steps, and none of it is left out`() {
         var configuration = configuration
         configuration.reviewsPerTurnMax = 2
+        configuration.writesPerWakeMax = .max
         var core = ControlCore(configuration: configuration, random: Random(seed: 1))
         var out = Outbox<ControlEffect>()
         let pods = (1...7).map { number in

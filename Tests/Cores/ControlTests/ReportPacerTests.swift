@@ -106,6 +106,7 @@ import Testing
         #expect(Self.refusals(Self.writes(&out)) == 10)
         core.checkInvariants()
         core.step(.wake, at: Self.at(10_000), into: &out)
+        Self.finishTurns(&core, at: Self.at(10_000), into: &out)
         #expect(Self.refusals(Self.writes(&out)) == 100)
     }
 

@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Daemon
 import Raft
+import Store
 import Testing
 
 /// A disk that does not answer must show as 429 at the clients, and as nothing else.
@@ -32,6 +33,23 @@ import Testing
         let answered = tickets.filter { machine.responses[$0]?.code == 201 }
         #expect(answered.count == tickets.count - refused.count)
         #expect(machine.request(.post, Self.path, body: OneMachine.configMap("later")).number > 0)
+    }
+
+    @Test func `controllers send their next 32 writes only after a commit`() throws {
+        var node = try OneMachine()
+        let set = """
+            {"metadata":{"name":"web"},"spec":{"replicas":300,"selector":{"matchLabels":{"a":"b"}},
+             "template":{"metadata":{"labels":{"a":"b"}},
+             "spec":{"containers":[{"name":"main","image":"busybox"}]}}}}
+            """
+        node.request(.post, "/apis/apps/v1/namespaces/default/replicasets", body: set)
+        node.isDiskAnswering = false
+        for _ in 0..<10 { node.wake(after: .milliseconds(1)) }
+        #expect(node.core.raft.lastIndex - node.core.store.appliedIndex == 32)
+        #expect(try #require(node.core.deadline) > node.now)
+        node.answerDisk()
+        for _ in 0..<100 { node.wake(after: .milliseconds(1)) }
+        #expect(node.core.store.snapshot.count(.resource(group: "", resource: "pods")) == 300)
     }
 
     /// A command that waits is proposed again, and the log may hold both copies. Here both find

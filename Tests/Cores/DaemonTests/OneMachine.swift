@@ -98,6 +98,7 @@ struct OneMachine {
         }
         try #require(core.store.snapshot[Self.defaultNamespace] != nil)
         // The default objects use up the controllers' turn, and a test needs a fresh one.
+        for _ in 0..<100 where core.deadline == .zero { wake(after: .zero) }
         for _ in 0..<3 { wake(after: .milliseconds(1)) }
     }
 

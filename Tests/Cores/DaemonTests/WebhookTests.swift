@@ -89,6 +89,18 @@ import Testing
         #expect(machine.responses[secret]?.code == 201)
     }
 
+    @Test func `writes that wait for a webhook do not pause the controllers`() throws {
+        var node = try machine(askingAbout: "pods")
+        let set = """
+            {"metadata":{"name":"web"},"spec":{"replicas":100,"selector":{"matchLabels":{"a":"b"}},
+             "template":{"metadata":{"labels":{"a":"b"}},
+             "spec":{"containers":[{"name":"main","image":"busybox"}]}}}}
+            """
+        node.request(.post, "/apis/apps/v1/namespaces/default/replicasets", body: set)
+        for _ in 0..<10 { node.wake(after: .milliseconds(1)) }
+        #expect(node.webhookCalls.count == 100)
+    }
+
     @Test func `webhooks change the Pods that controllers make`() throws {
         var machine = try machine(askingAbout: "pods")
         let set = """

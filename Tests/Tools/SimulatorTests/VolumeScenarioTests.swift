@@ -16,6 +16,8 @@ import Testing
         let cluster = try #require(SimulatedCluster.formed(seed: 700))
         let world = cluster.world
         cluster.startVolumeLoad(trouble: 0)
+        // The drivers start within this time, and a Pod is pinned until a second node has one.
+        world.run(for: .seconds(2))
         try #require(cluster.settle(), "\(cluster.pending)")
         let home = try #require(world.writers(of: name).first)
         let number = try #require(Int(home.suffix(1))) - 1

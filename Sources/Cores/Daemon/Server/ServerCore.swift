@@ -34,6 +34,8 @@ package struct ServerCore: NodeRole {
 
     var leadership: Leadership = Leadership()
     var control: ControlCore
+    /// The log index that must be applied before the controllers send their next batch of writes.
+    private var controlBarrier: UInt64?
     var publisher: AssignmentPublisher = AssignmentPublisher()
     var rowReview: RowReview = RowReview()
 
@@ -218,7 +220,12 @@ package struct ServerCore: NodeRole {
         if feeds.isStale { withFeeds(at: now, into: &out) { $0.flush($1, into: &$2) } }
         node.publishRules(into: &out)
         node.renewView(standing)
+        controlBarrier = control.hasUnsentWrites ? controlBarrier ?? raft.lastIndex : nil
         findDeadline()
+    }
+
+    private var controlDeadline: Instant? {
+        node.store.appliedIndex >= (controlBarrier ?? 0) ? control.deadline : nil
     }
 
     /// A node that leads and alone votes acknowledges every write itself, after it applied it.
@@ -238,7 +245,7 @@ package struct ServerCore: NodeRole {
         node.consider(feeds.deadline)
         node.consider(goodbyeAt)
         if leadership.isControlling {
-            node.consider(control.deadline)
+            node.consider(controlDeadline)
             node.consider(search.deadline)
         }
         if leadership.isLoading || !rowReview.isDone { node.consider(.zero) }
@@ -247,7 +254,8 @@ package struct ServerCore: NodeRole {
     private mutating func onWake(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         if let deadline = raft.deadline, deadline <= now { stepRaft(.wake, at: now) }
         if let deadline = node.gossip.deadline, deadline <= now { node.stepGossip(.wake, at: now) }
-        if leadership.isControlling, let deadline = control.deadline, deadline <= now {
+        if leadership.isControlling, let deadline = controlDeadline, deadline <= now {
+            controlBarrier = nil
             stepControl(.wake, at: now)
         }
         if let deadline = goodbyeAt, deadline <= now {

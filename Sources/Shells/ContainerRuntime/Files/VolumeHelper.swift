@@ -38,9 +38,7 @@ package enum VolumeHelper {
 
     private static func dispatch(_ words: [String], on volume: String) throws {
         guard try PodFiles.isFUSEMount(volume) else { return try perform(words) }
-        var ends: [Int32] = [0, 0]
-        let type: Int32 = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
-        guard socketpair(AF_UNIX, type, 0, &ends) == 0 else { throw SystemError("create a socket") }
+        let ends: [Int32] = try makeSocketPair()
         defer { for end in ends { close(end) } }
         let child: Int32 = try Spawn(
             program: "/proc/self/exe", arguments: ["podmesh", subcommand, "--"] + words,

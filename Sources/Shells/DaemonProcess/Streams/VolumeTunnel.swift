@@ -1,7 +1,6 @@
 import Backups
 import Base
 import Daemon
-import Glibc
 import HTTP
 import HostSystem
 import JSON
@@ -53,10 +52,7 @@ struct VolumeTunnel: Sendable {
     }
 
     private func serve(_ head: HTTPRequestHead) async throws -> any Channel {
-        var ends: [Int32] = [0, 0]
-        guard
-            socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0
-        else { throw SystemError("create a socket") }
+        let ends: [Int32] = try makeSocketPair()
         Task { [far = ends[1]] in await shell.workerVolumes.serve(far) }
         return try await ClientBootstrap(on: exchange.channel.eventLoop) {
             try addHandlers(to: $0, head)
