@@ -102,7 +102,8 @@ struct WorkerRestriction {
         for entry in node.json["status"]?.list("addresses") ?? []
         where entry.text("type") != "ExternalIP" && own[entry.text("type")] != entry.text("address")
         {
-            return "use another address than \(profile.address), with which it has joined"
+            return "use another address than \(profile.address), with which it has joined; "
+                + "remove the \(entry.text("type")) \(entry.text("address")) from status.addresses"
         }
         return nil
     }
