@@ -23,17 +23,18 @@ extension ControlCore {
         writes.send(into: &out)
         while max(flights.count, writes.count) < configuration.writesInFlightMax {
             guard left > 0 else {
-                isOverBudget = !queue.isEmpty || !unreviewed.isEmpty
+                isOverBudget = !queue.isEmpty || !bursts.isEmpty || !unreviewed.isEmpty
                 if isOverBudget { out.append(.mark("control.step-bound-reached")) }
                 return
             }
-            guard let item = queue.pop(in: state) else {
+            guard let item = bursts.pop(withRoomIn: writes) ?? queue.pop(in: state) else {
                 guard !unreviewed.isEmpty else { return }
                 reviewLoaded()
                 left = 0
                 continue
             }
             if item.controller == .scheduler { state.park(item.key) }
+            guard !bursts.contains(item) else { continue }
             // A key may stand twice in the queue; its own writes may be under way by now.
             guard flightCounts[item] == nil else {
                 blocked.insert(item)
@@ -68,6 +69,9 @@ extension ControlCore {
             context.extensionAnswer = probes.answer(about: item.key)
         }
         let result = item.controller.implementation.reconcile(item.key, in: state, context)
+        guard result.proposals.count < BurstQueue.writesMin || writes.hasRoom(for: item) else {
+            return bursts.append(item)
+        }
         remember(result, of: item, now, &out)
         requestSignature(result.signing, for: item, now, &out)
         requestProbe(result.probe, for: item, now, &out)

@@ -29,6 +29,7 @@ package struct ControlCore: Sendable {
     private var wallReadAt: Instant?
     var tickets = TicketCounter()
     var queue = WorkQueue()
+    var bursts: BurstQueue = BurstQueue()
     var writes: WritePacer
     package var hasUnsentWrites: Bool { writes.hasUnsent }
     var flights: [Ticket: Flight] = [:]
@@ -227,6 +228,7 @@ package struct ControlCore: Sendable {
         isSynced = false
         state.reset()
         queue = WorkQueue()
+        bursts = BurstQueue()
         flights = [:]
         flightOrder = []
         writes = WritePacer(batchMax: configuration.writesPerWakeMax)

@@ -21,6 +21,12 @@ struct WritePacer: Sendable {
 
     var count: Int { queues.reduce(0) { $0 + $1.writes.count } }
 
+    /// Whether a burst of this item would wait behind less than a batch.
+    func hasRoom(for item: WorkItem) -> Bool {
+        !item.controller.isPaced
+            || !queues.contains { $0.owner == item.user && $0.writes.count >= batchMax }
+    }
+
     mutating func append(_ write: Write, of owner: ControlUser) {
         guard let index = queues.firstIndex(where: { $0.owner == owner }) else {
             return queues.append((owner, [write]))

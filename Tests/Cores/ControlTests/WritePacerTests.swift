@@ -8,8 +8,8 @@ import Testing
 @Suite struct WritePacerTests {
     private var cluster = ControlHarness.cluster(machines: 3, cpu: "100")
 
-    private mutating func startBurst() {
-        for number in 1...10 {
+    private mutating func startBurst(sets: Int = 10) {
+        for number in 1...sets {
             let set = ControlHarness.workload(.replicaSets, "many-\(number)", replicas: 100)
             cluster.user { $0.must(.create(.replicaSets, set)) }
         }
@@ -25,6 +25,33 @@ import Testing
             cluster.writes[before...].contains {
                 if case .create(.serviceAccounts, _) = $0 { true } else { false }
             })
+    }
+
+    @Test mutating func `a replacement does not wait for other workloads' bursts`() throws {
+        let set = ControlHarness.workload(.replicaSets, "web", replicas: 1)
+        cluster.user { $0.must(.create(.replicaSets, set)) }
+        cluster.settle()
+        let node = try #require(cluster.api.all(.pods).first.flatMap { Pod($0).nodeName })
+        startBurst(sets: 40)
+        let before = cluster.writes.count
+        cluster.fail(node)
+        for _ in 0..<10 { cluster.feed(.wake) }
+        let isReplaced = cluster.writes[before...].contains {
+            guard case .create(.pods, let pod) = $0 else { return false }
+            return pod["metadata"]?["labels"]?["app"] == "web"
+        }
+        #expect(isReplaced)
+    }
+
+    @Test(arguments: [false, true])
+    mutating func `every burst gets its turn`(isDeposed: Bool) {
+        startBurst(sets: 3)
+        if isDeposed {
+            cluster.feed(.stopped)
+            cluster.lead()
+        }
+        cluster.settle()
+        #expect((1...3).map { cluster.pods("many-\($0)").count } == [100, 100, 100])
     }
 
     @Test mutating func `no write of a false verdict is sent after the node is back`() {
