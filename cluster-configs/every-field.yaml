@@ -144,6 +144,9 @@ kubelet:
     # Use local images even with imagePullPolicy Always, and pull only missing ones. For nodes
     # without a registry.
     acceptPresentImages: false
+    # After a power cut, starts Pods even if no quorum is reachable, except those of the class
+    # "fence".
+    startWithoutQuorum: true
     # Concurrent image pulls; 1 pulls serially.
     parallelPulls: 4
     # The share of the image disk for images that are pulled ahead of a failover; 0 turns that off.
@@ -219,6 +222,26 @@ backup:
     passphraseFile: /etc/podmesh/backup-passphrase
     # Run by sh with each new snapshot as $1; needs passphraseFile. By default there is none.
     copyCommand: rclone --config /etc/podmesh/rclone.conf copy "$1" offsite:podmesh
+
+# Backups of the cluster and its PVCs. This section applies to the whole cluster.
+restic:
+    # By default there is none, and backups are off.
+    repository: s3:https://s3.example.com/podmesh
+    # The Secret in kube-system with the repository's password and credentials.
+    secret: podmesh-backup
+    # Time between backups, counted from midnight UTC.
+    intervalHours: 24
+    # Keeps the newest backups, and the newest of each of the last days, weeks and months.
+    keepLast: 3
+    keepDaily: 7
+    keepWeekly: 4
+    keepMonthly: 6
+    # restic's memory limit. Unless it is set, pruning and checks get half of the available memory.
+    # memoryMegabytes: 512
+    # How long a backup may pause the Pods of a local PVC; 0 turns the pause off.
+    pauseSeconds: 5
+    # All data in the repository is read back within this many days.
+    verifyDays: 28
 
 audit:
     # An audit.k8s.io/v1 Policy. By default there is none, and auditing is off.

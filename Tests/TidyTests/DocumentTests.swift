@@ -46,6 +46,21 @@ import Testing
         }
     }
 
+    /// Sees only the fields that the parser names by a literal.
+    @Test func `the full example and the reference have every configuration field`() throws {
+        let call = /\.(?:bool|integer|path|required|section|strings?)\(\s*"(\w+)"/
+        let fields = Repository.sources.filter { $0.name.hasPrefix("MachineConfiguration") }
+            .flatMap { $0.text.matches(of: call).map(\.1) }
+        #expect(fields.contains("address"))
+        let example = try #require(Repository.file("cluster-configs/every-field.yaml"))
+        let reference = try #require(Repository.file("docs/reference/configuration.md"))
+        let shown = example.text.matches(of: /\n[ #]*(\w+):/).map(\.1)
+        let described = reference.text.matches(of: /`([\w.]+)`/)
+            .flatMap { $0.1.split(separator: ".") }
+        #expect(Set(fields).subtracting(shown) == [])
+        #expect(Set(fields).subtracting(described) == [])
+    }
+
     @Test func `a decision is a page of at most 40 lines with its three sections`() {
         let decisions = Repository.documents.filter {
             $0.path.hasPrefix("docs/decisions/") && $0.name != "README.md"
