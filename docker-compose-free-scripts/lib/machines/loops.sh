@@ -13,6 +13,18 @@ end_volume_clients() {
     loops=$(loop_devices "/ceph/$(cat "/proc/$1/root/run/podmesh/boot-id")/")
     while pkill -KILL --ns "$1" --nslist pid --full ^qemu-storage-daemon; do sleep 0.05; done
     for loop in $loops; do losetup --detach "$loop" || true; done
+    abort_fuse_mounts "$1"
+}
+
+# abort_fuse_mounts PID: a child of ceph-fuse may keep /dev/fuse open while it waits for a response
+# that no signal interrupts. Then nothing that uses the mount could be killed.
+abort_fuse_mounts() {
+    sed -n 's/^[0-9]* [0-9]* 0:\([0-9]*\) .* - fuse\.ceph-fuse .*/\1/p' "/proc/$1/mountinfo" |
+        sort --unique | while read -r connection; do
+        # shellcheck disable=SC2016 # Expanded in the namespace.
+        unshare --mount sh -c 'mount -t fusectl none /mnt && echo 1 >"/mnt/$1/abort"' \
+            sh "$connection" || true
+    done
 }
 
 # With PODMESH_DISKS=loop, a new machine's disk is an ext4 of its own, in the file DISK.img. These
