@@ -67,7 +67,7 @@ package struct StorageReport: Sendable, Equatable {
         }
         if state.pool == nil, state.osds.contains(where: { !$0.isUp }) {
             problems.append(CephState.stalled)
-        } else if !state.isSettled || state.pool == nil || !state.poolChanges.isEmpty {
+        } else if !state.isAtRest || state.pool == nil || !state.poolChanges.isEmpty {
             problems.append("some data lacks copies; wait until they are rebuilt")
         }
         if let missing = cluster.missingProtection {

@@ -3,7 +3,9 @@ import ReplicatedStorage
 import Testing
 
 /// - Parameter osds: `u` for each that is up, `d` for each that is down, `o` for up and out.
-func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2) -> CephState {
+func state(
+    _ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2, remapped: JSON = []
+) -> CephState {
     let list = osds.enumerated().map { number, letter -> JSON in
         [
             "osd": .integer(Int64(number)), "uuid": .string("u\(number)"),
@@ -12,7 +14,7 @@ func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON
     }
     let pool: JSON = ["size": size, "min_size": minSize, "pg_num": 1]
     var state = CephState(
-        map: ["osds": .array(list), "pools": [pool]],
+        map: ["osds": .array(list), "pools": [pool], "pg_temp": remapped],
         quorum: ["quorum_names": ["n0", "n1", "n2"], "monmap": ["min_mon_release": 16]])
     if isSettled {
         state.addGroups(["pgs": [["currently": "Started/Primary/Active/Clean"]]], of: 0)
@@ -68,6 +70,11 @@ func state(_ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON
             states.map { StorageReport(.of(3), $0).health } == [
                 .healthy, .degraded, .degraded, .unavailable,
             ])
+    }
+
+    @Test func `storage is not healthy while min_size waits for a remapping to end`() {
+        let remapping = state("uuu", minSize: 1, remapped: [["pgid": "1.0"]])
+        #expect(StorageReport(.of(3), remapping).health == .degraded)
     }
 
     @Test func `a disk that has returned wrong bytes is named`() {

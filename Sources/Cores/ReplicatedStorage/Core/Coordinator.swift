@@ -119,7 +119,7 @@ struct Coordinator: Sendable {
     ) -> StorageTask {
         let report: StorageReport = StorageReport(
             cluster, state, view.objects, expected: expected.report)
-        let isCalm: Bool = report == view.report && state?.isSettled == true
+        let isCalm: Bool = report == view.report && state?.isAtRest == true
         // On a slow machine, Ceph's tools would take the CPU that its recovery needs.
         let pause: Span = min(.minutes(1), .seconds(5) + (now - reportStart) * 3)
         reportDue = min(reportDue, now + (isCalm ? .minutes(1) : pause))
