@@ -110,7 +110,14 @@ struct SharedMount: Sendable {
 
     /// Makes all calls on the mount fail, if this process has started its `ceph-fuse`.
     func abortIfOwn() {
-        if let pid = daemon().pid, waitpid(pid, nil, WNOHANG) == 0 { kill(pid, SIGKILL) }
+        guard let pid = daemon().pid, waitpid(pid, nil, WNOHANG) == 0 else { return }
+        kill(pid, SIGKILL)
+        // Its child `mount -o remount` may keep /dev/fuse open, and hang itself. A forced unmount
+        // ends the connection even if it fails, and must fail: nobody may use the bare directory.
+        guard let directory, let root = try? File(opening: directory, Directory.pathOnly) else {
+            return
+        }
+        withExtendedLifetime(root) { _ = umount2(directory, Int32(MNT_FORCE)) }
     }
 
     /// Returns whether a client was there and has ended in order.

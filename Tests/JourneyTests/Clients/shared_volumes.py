@@ -165,6 +165,22 @@ def delete_pods():
     )
 
 
+def keep_fuse_device_open(process):
+    """As ceph-fuse's children do. It outlives the process, until the mount is aborted."""
+    code = f"""import ctypes, os, select
+PIDFD_GETFD = 438
+names = os.listdir("/proc/{process}/fd")
+number = next(one for one in names if os.readlink("/proc/{process}/fd/" + one) == "/dev/fuse")
+device = ctypes.CDLL(None).syscall(PIDFD_GETFD, os.pidfd_open({process}), int(number), 0)
+assert device >= 0
+if os.fork() == 0:
+    os.closerange(0, 3)
+    errors = select.poll()
+    errors.register(device, 0)
+    errors.poll()"""
+    on(FIRST, f"python3 -c '{code}'")
+
+
 def restart_while_waiting(signal, program, frozen):
     """Ends the daemon once a thread of the program waits for either client of CephFS."""
     stacks = f"for pid in $(pgrep -f '^{program} '); do cat /proc/$pid/task/*/stack; done"
@@ -275,6 +291,8 @@ def the_daemon_restarts_while_a_backup_hangs():
     set_repository("/var/lib/repository")
     FIRST.serve("podmesh backup now")
     soon("the monitor is frozen", lambda: "T" in on(FIRST, f"ps -o state= {monitor}"))
+    (backup_client,) = set(runs(FIRST, "ceph-fuse")) - set(client)
+    keep_fuse_device_open(backup_client)
     restart_while_waiting("TERM", "podmesh", monitor)
     on(FIRST, "podmesh backup now --pvc files")
     equal(runs(FIRST, "ceph-fuse"), client)
