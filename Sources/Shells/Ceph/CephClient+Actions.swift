@@ -30,7 +30,8 @@ extension CephClient {
         case .warn(let warning): try await api.perform(warning.write(at: .now))
         case .createCluster: try await api.perform(.create(.secrets, local.newCluster().secret))
         case .saveCluster, .saveMember, .setGoal, .start, .stop, .createMonitor, .injectMonitors,
-            .discardMonitor, .provideDisk, .formatOSD, .expandOSD, .eraseOSD, .removeFiles:
+            .rejectMonitorClients, .discardMonitor, .provideDisk, .formatOSD, .expandOSD, .eraseOSD,
+            .removeFiles:
             try await CephFiles.withLock { try await change(local, action) }
         case .removeMonitor(let name): try await ceph(["mon", "rm", name])
         case .registerOSD(let uuid): try await ceph(["osd", "new", uuid])
@@ -86,6 +87,8 @@ extension CephClient {
         case .stop(let daemon): try await files.process(daemon).stop()
         case .createMonitor(let isFirst): try await local.createMonitor(isFirst: isFirst)
         case .injectMonitors(let addresses): try await local.inject(monitors: addresses)
+        case .rejectMonitorClients:
+            try await onThreadOfItsOwn { RemovedMonitor.rejectClients(at: files.address) }
         case .discardMonitor: try await onThreadOfItsOwn { try local.discardMonitor() }
         case .provideDisk(let disk): try await disk.provide(files)
         case .formatOSD: try await local.formatOSD()

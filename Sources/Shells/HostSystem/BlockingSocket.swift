@@ -55,6 +55,17 @@ package final class BlockingSocket {
         guard Glibc.listen(descriptor, 16) == 0 else { throw .system("listen on a socket") }
     }
 
+    /// Listens, sends the bytes on each connection, and closes it.
+    package func greet(with bytes: [UInt8], until deadline: Instant) throws(ShellError) {
+        try listen()
+        while .now < deadline, wait(for: POLLIN, until: deadline) != 0 {
+            let connection: Int32 = accept(descriptor, nil, nil)
+            guard connection >= 0 else { continue }
+            Glibc.send(connection, bytes, bytes.count, Int32(MSG_NOSIGNAL))
+            close(connection)
+        }
+    }
+
     package func connect(to peer: Endpoint, by deadline: Instant) -> Bool {
         guard peer.withSocketAddress({ Glibc.connect(descriptor, &$0, $1) }) != 0 else {
             return true

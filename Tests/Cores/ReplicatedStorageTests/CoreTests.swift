@@ -66,7 +66,17 @@ import Testing
         (local.running, ceph) = ([], state("u"))
         #expect(actions() == [])
         view.cluster?["n1"] = nil
-        #expect(actions() == [.setGoal(.idle, replacing: nil)])
+        #expect(
+            actions() == [.stop(.monitor), .rejectMonitorClients, .setGoal(.idle, replacing: nil)])
+    }
+
+    @Test mutating func `a retired node sends its monitor's clients to the others`() {
+        view.cluster?["n1"] = nil
+        (local.goal, ceph) = (.leave(isForced: false), state("u"))
+        #expect(
+            actions() == [
+                .stop(.osd), .stop(.monitor), .rejectMonitorClients, .discardMonitor, .eraseOSD,
+            ])
     }
 
     @Test mutating func `no OSD is dropped until the others have shown all data`() {

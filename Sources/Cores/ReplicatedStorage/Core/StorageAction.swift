@@ -37,6 +37,8 @@ package enum StorageAction: Sendable, Equatable {
     case createMonitor(isFirst: Bool)
     /// Replaces the stopped monitor's map: addresses by name.
     case injectMonitors([String: String])
+    /// In place of the stopped monitor, makes the clients that wait for it look for another.
+    case rejectMonitorClients
     case discardMonitor
     /// Fails for a device that holds other data.
     case provideDisk(OSDDisk)

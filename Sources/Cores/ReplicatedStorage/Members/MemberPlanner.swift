@@ -130,8 +130,14 @@ struct MemberPlanner: Sendable {
             return
         }
         guard let osd = state.osd(of: member) else {
-            if goal?.isLeave == true { throw erase }
-            throw .run("This node was removed.", [.setGoal(.idle, replacing: goal)])
+            guard goal?.isLeave == true else {
+                throw .run(
+                    "This node was removed.",
+                    [.stop(.monitor), .rejectMonitorClients, .setGoal(.idle, replacing: goal)])
+            }
+            throw .run(
+                "Erasing the node's storage.",
+                stops + [.rejectMonitorClients, .discardMonitor, .eraseOSD])
         }
         if goal?.isLeave == true, !member.hasOSD {
             throw .run("Removing an unfinished OSD.", [.purge(osd: osd.number)])
