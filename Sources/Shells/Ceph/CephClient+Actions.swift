@@ -71,6 +71,8 @@ extension CephClient {
             try await provideDirectory(image, bytes: bytes)
         case .removeDirectory(let image): try await removeDirectory(image)
         case .releaseImage(let image): try await ImageLease(image, client: self)?.release()
+        case .abortMount(let image):
+            try await onThreadOfItsOwn { SharedMount(name: image, files: files).abortIfDied() }
         case .forgetClient(let address): try ClientRecords(client: self).forget(address)
         }
         return .done

@@ -112,8 +112,17 @@ struct SharedMount: Sendable {
     func abortIfOwn() {
         guard let pid = daemon().pid, waitpid(pid, nil, WNOHANG) == 0 else { return }
         kill(pid, SIGKILL)
-        // Its child `mount -o remount` may keep /dev/fuse open, and hang itself. A forced unmount
-        // ends the connection even if it fails, and must fail: nobody may use the bare directory.
+        abortConnection()
+    }
+
+    func abortIfDied() {
+        if hasDied { abortConnection() }
+    }
+
+    /// `ceph-fuse`'s child `mount -o remount` may keep /dev/fuse open, and hang itself. A forced
+    /// unmount ends the connection even if it fails. It must fail, so that nobody uses the bare
+    /// directory.
+    private func abortConnection() {
         guard let directory, let root = try? File(opening: directory, Directory.pathOnly) else {
             return
         }

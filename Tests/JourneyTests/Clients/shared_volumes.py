@@ -165,20 +165,20 @@ def delete_pods():
     )
 
 
-def keep_fuse_device_open(process):
-    """As ceph-fuse's children do. It outlives the process, until the mount is aborted."""
+def keep_fuse_device_open(machine, process):
+    """As ceph-fuse's children do. Once the process has died, calls hang until an abort."""
     code = f"""import ctypes, os, select
 PIDFD_GETFD = 438
 names = os.listdir("/proc/{process}/fd")
 number = next(one for one in names if os.readlink("/proc/{process}/fd/" + one) == "/dev/fuse")
-device = ctypes.CDLL(None).syscall(PIDFD_GETFD, os.pidfd_open({process}), int(number), 0)
+owner = os.pidfd_open({process})
+device = ctypes.CDLL(None).syscall(PIDFD_GETFD, owner, int(number), 0)
 assert device >= 0
 if os.fork() == 0:
-    os.closerange(0, 3)
-    errors = select.poll()
-    errors.register(device, 0)
-    errors.poll()"""
-    on(FIRST, f"python3 -c '{code}'")
+    for stream in 0, 1, 2: os.dup2(os.open(os.devnull, os.O_RDWR), stream)
+    select.select([owner], [], [])
+    while True: os.read(device, 4 << 20)"""
+    on(machine, f"python3 -c '{code}'")
 
 
 def restart_while_waiting(signal, program, frozen):
@@ -292,7 +292,7 @@ def the_daemon_restarts_while_a_backup_hangs():
     FIRST.serve("podmesh backup now")
     soon("the monitor is frozen", lambda: "T" in on(FIRST, f"ps -o state= {monitor}"))
     (backup_client,) = set(runs(FIRST, "ceph-fuse")) - set(client)
-    keep_fuse_device_open(backup_client)
+    keep_fuse_device_open(FIRST, backup_client)
     restart_while_waiting("TERM", "podmesh", monitor)
     on(FIRST, "podmesh backup now --pvc files")
     equal(runs(FIRST, "ceph-fuse"), client)
@@ -366,7 +366,9 @@ def a_mount_outlives_the_daemon_and_a_false_verdict():
 @check
 def a_client_that_died_or_was_evicted_is_replaced():
     if runs(SECOND, "ceph-fuse"):
-        on(SECOND, f"kill -KILL {runs(SECOND, 'ceph-fuse')[0]}")
+        client = runs(SECOND, "ceph-fuse")[0]
+        keep_fuse_device_open(SECOND, client)
+        on(SECOND, f"kill -KILL {client}")
         event("VolumeClientDied", "ceph-fuse")
         writes(SECOND)
     lock(THIRD, FIRST)

@@ -92,6 +92,8 @@ package enum StorageAction: Sendable, Equatable {
     // This node's clients.
     /// Unmounts and unmaps what an interrupted export or import has left of this image.
     case releaseImage(String)
+    /// Fails the calls that wait for a shared volume's dead `ceph-fuse`, so that its Pods can stop.
+    case abortMount(String)
     case forgetClient(String)
 }
 

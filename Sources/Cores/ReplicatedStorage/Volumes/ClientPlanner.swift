@@ -50,14 +50,15 @@ struct ClientPlanner: Sendable {
             guard let attachment = view.objects.attachments.first(where: { $0.uid == uid }),
                 attachment.hasDerivedName, !attachment.isBeingDeleted
             else { continue }
-            let program: String =
-                SharedVolumes.isShared(image) ? "ceph-fuse" : "qemu-storage-daemon"
+            let isShared: Bool = SharedVolumes.isShared(image)
+            let program: String = isShared ? "ceph-fuse" : "qemu-storage-daemon"
             let warning: StorageWarning = attachment.warning(
                 "VolumeClientDied",
                 "the \(program) of \(image) on \(node) has died; the volume's Pods are "
                     + "stopped, and it is mounted anew")
             let detach: ObjectWrite = .delete(attachment.key, uid: uid)
-            tasks.append(StorageTask(.client(image), [.warn(warning), .write(detach)]))
+            let abort: [StorageAction] = isShared ? [.abortMount(image)] : []
+            tasks.append(StorageTask(.client(image), abort + [.warn(warning), .write(detach)]))
         }
         wasDead = found.dead
         goneSince = Dictionary(found.gone.map { ($0, goneSince[$0] ?? now) }) { $1 }

@@ -55,7 +55,7 @@ extension StorageWorld {
         case .createCluster: try write(founding(on: index), from: index)
         case .saveCluster, .saveMember, .setGoal, .start, .stop, .injectMonitors, .discardMonitor,
             .provideDisk, .formatOSD, .expandOSD, .eraseOSD, .removeFiles, .releaseImage,
-            .forgetClient, .rejectMonitorClients, .createMonitor(isFirst: true):
+            .abortMount, .forgetClient, .rejectMonitorClients, .createMonitor(isFirst: true):
             try performLocally(action, on: index)
         case .inspectCeph(let depth):
             try requireCeph(index)
