@@ -37,6 +37,8 @@ struct ModelCeph {
     var usedBytes: Int64 = 0
     var blocklist: Set<String> = []
     var shared: ModelFileSystem = ModelFileSystem()
+    /// Without a quorum, the map still lists an OSD as up after its process has ended.
+    private var running: Set<String> = []
 
     private var up: Set<String> { Set(osds.values.filter(\.isUp).map(\.uuid)) }
 
@@ -53,7 +55,7 @@ struct ModelCeph {
     }
 
     private func isActive(_ group: Int) -> Bool {
-        copies[group].intersection(up).count >= max(1, pool?.minSize ?? 1)
+        copies[group].intersection(up).intersection(running).count >= max(1, pool?.minSize ?? 1)
     }
 
     private func isClean(_ group: Int) -> Bool {
@@ -71,6 +73,7 @@ struct ModelCeph {
 
     /// - Parameter running: the UUIDs of the OSDs whose processes run at their node's address.
     mutating func advance(running: Set<String>, _ random: inout Random) {
+        self.running = running
         monitors.advance()
         guard !monitors.quorum.isEmpty else { return }
         for (number, osd) in osds.sorted(by: { $0.key < $1.key }) {

@@ -14,8 +14,11 @@ extension StorageSimulation {
             world.ceph.images[PoolContents.clone(of: image)] = ModelCeph.Image(
                 bytes: 0, isNew: false, isClone: true, watchers: ["export/\(image)"])
         }
-        world.cutChance = 0.2
         while world.failure == nil {
+            // Cuts during each boot could keep Ceph down for good, and then nothing is written.
+            world.cutChance = 0
+            wait("Ceph accepts writes") { $0.ceph.serves }
+            world.cutChance = 0.2
             let kept: Int = images.count { world.ceph.images[$0]?.hasSnapshot == true }
             if kept < images.count, world.ceph.usedBytes < ModelCeph.osdBytes / 4 * 3 {
                 world.fail(.correctness, "a snapshot was dropped although there was room")
@@ -25,7 +28,7 @@ extension StorageSimulation {
                 world.fail(.correctness, "snapshots have filled the OSDs")
             }
             let isNear: Bool = world.ceph.usedBytes > ModelCeph.osdBytes / 4 * 3
-            if world.ceph.serves { world.ceph.usedBytes += isNear ? 4 << 20 : 64 << 20 }
+            world.ceph.usedBytes += isNear ? 4 << 20 : 64 << 20
             world.tick()
         }
         world.ceph.usedBytes = 0
