@@ -110,7 +110,18 @@ extension JourneyTests {
             try await cluster.onHost("kubectl get storageclass | grep 'replicated (default)'")
             try await cluster.enableStorage(on: ["machine-4"])
             try await cluster.waitForStorage()
-            try await run("podmesh storage disable", on: 3)
+            // Another program takes the monitor's port as soon as it is free.
+            try await run(
+                """
+                timeout 900 python3 -c 'import contextlib, socket, time
+                while True:
+                    with contextlib.suppress(OSError), socket.create_server(("", 3310)):
+                        time.sleep(900)
+                    time.sleep(0.002)' >/dev/null 2>&1 &
+                podmesh storage disable
+                kill $!
+                """, on: 3)
+            try await cluster.waitForEvent("MonitorRedirectFailed", saying: "port 3310")
             try await cluster.perform("kill", "machine-4")
             try await eventually(within: .seconds(120), "the dead node is removed") {
                 try await run("podmesh storage disable machine-4").isEmpty

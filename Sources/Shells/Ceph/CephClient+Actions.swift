@@ -90,7 +90,10 @@ extension CephClient {
         case .createMonitor(let isFirst): try await local.createMonitor(isFirst: isFirst)
         case .injectMonitors(let addresses): try await local.inject(monitors: addresses)
         case .rejectMonitorClients:
-            try await onThreadOfItsOwn { RemovedMonitor.rejectClients(at: files.address) }
+            if let warning = try await onThreadOfItsOwn({ RemovedMonitor.rejectClients(of: files) })
+            {
+                try await perform([.warn(warning)])
+            }
         case .discardMonitor: try await onThreadOfItsOwn { try local.discardMonitor() }
         case .provideDisk(let disk): try await disk.provide(files)
         case .formatOSD: try await local.formatOSD()

@@ -1,5 +1,7 @@
 import Base
 import HostSystem
+import Objects
+import ReplicatedStorage
 
 /// Responds for a while at the address of a monitor that has left the cluster.
 ///
@@ -16,10 +18,21 @@ enum RemovedMonitor {
     /// Clients retry each second, by `ms_max_backoff`.
     private static let duration: Span = .seconds(5)
 
-    /// This blocks. If the address or the port is not available, the removal must still go on.
-    static func rejectClients(at address: String) {
-        guard let address = IPv4Address(address) else { return }
-        try? BlockingSocket(.tcp, at: BlockingSocket.Endpoint(address, port: CephFiles.monitorPort))
-            .greet(with: banner, until: .now + duration)
+    /// This blocks. A failure is returned as a warning, because the removal must still go on.
+    static func rejectClients(of files: CephFiles) -> StorageWarning? {
+        guard let address = IPv4Address(files.address) else { return nil }
+        let port: UInt16 = CephFiles.monitorPort
+        do {
+            try BlockingSocket(.tcp, at: BlockingSocket.Endpoint(address, port: port))
+                .greet(with: banner, until: .now + duration)
+            return nil
+        } catch {
+            return StorageWarning(
+                subject: ObjectKey(.nodes, name: files.node), uid: files.node,
+                reason: "MonitorRedirectFailed",
+                message: "Ceph clients may keep waiting for the removed monitor on port \(port) "
+                    + "(\(error)); if volumes stall, run \"pkill ceph-osd\" on one storage node "
+                    + "at a time")
+        }
     }
 }

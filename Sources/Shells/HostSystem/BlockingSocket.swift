@@ -60,7 +60,10 @@ package final class BlockingSocket {
         try listen()
         while .now < deadline, wait(for: POLLIN, until: deadline) != 0 {
             let connection: Int32 = accept(descriptor, nil, nil)
-            guard connection >= 0 else { continue }
+            guard connection >= 0 else {
+                if errno == EAGAIN || errno == ECONNABORTED { continue }
+                throw .system("accept a connection")
+            }
             Glibc.send(connection, bytes, bytes.count, Int32(MSG_NOSIGNAL))
             close(connection)
         }
