@@ -70,6 +70,10 @@ extension CephFiles {
         mon_client_ping_timeout = 3
         mon_client_hunt_interval = 1
         osd_max_markdown_count = 1000
+        # A CephFS client asks for a new OSD map only when a request is this late, by default after
+        # 10 to 15 s. The kernel's mount option for this is osdkeepalive.
+        objecter_timeout = 1
+        objecter_tick_interval = 1
 
         # Debian 12's qemu-storage-daemon corrupts data with zero-copy writes.
         rbd_disable_zero_copy_writes = true

@@ -75,7 +75,7 @@ struct SharedMount: Sendable {
                 .joined(separator: ",")
             let own: String =
                 "name=\(user),secretfile=\(record)/key,conf=\(files.settings),"
-                + "noshare,nodev,ms_mode=prefer-crc"
+                + "noshare,nodev,ms_mode=prefer-crc,osdkeepalive=1"
             let all: String = ([own] + options).joined(separator: ",")
             try await execute(
                 ["mount", "-t", "ceph", "-o", all, "\(source):\(path)", directory],

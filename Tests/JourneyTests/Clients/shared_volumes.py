@@ -364,6 +364,27 @@ def a_mount_outlives_the_daemon_and_a_false_verdict():
 
 
 @check
+def a_writer_of_one_object_learns_that_its_osd_is_down():
+    says("is healthy")
+    code = f"""import json, rados, subprocess, time
+own = int(open("podmesh/ceph/osd/whoami").read())
+def primary(name):
+    query = dict(prefix="osd map", pool="rbd", object=name, format="json")
+    return json.loads(ceph.mon_command(json.dumps(query), b"")[1])["acting_primary"]
+with rados.Rados(conffile="{CONF.split()[1]}") as ceph, ceph.open_ioctx("rbd") as pool:
+    name = next(name for name in map(str, range(999)) if primary(name) == own)
+    pool.write(name, b"1")
+    subprocess.check_call("pkill -STOP ceph-osd; ceph {CONF} osd down %d" % own, shell=True)
+    start = time.monotonic()
+    pool.remove_object(name)
+    print(time.monotonic() - start)"""
+    # With Ceph's default objecter_timeout, it cannot take less.
+    seconds = float(on(FIRST, f"/usr/bin/python3 -c '{code}'; pkill -CONT ceph-osd"))
+    expect(seconds < 10, seconds)
+    says("is healthy")
+
+
+@check
 def a_client_that_died_or_was_evicted_is_replaced():
     if runs(SECOND, "ceph-fuse"):
         client = runs(SECOND, "ceph-fuse")[0]
