@@ -27,6 +27,14 @@ import Testing
         }
     }
 
+    @Test func `enable says that a removal has not ended`() {
+        var (cluster, local) = (StorageCluster.of(3), LocalStorage())
+        (local.cluster, local.member, local.goal) = (cluster, cluster["n2"], .leave(isForced: true))
+        cluster["n2"] = nil
+        let request = StorageRequest(on: "n2", local, cluster, state("uu"))
+        #expect(enable(request).contains("still being removed"))
+    }
+
     @Test func `with all disks lost, every command points at the one that works`() throws {
         let request = request(of: 3, hasDisk: false, nil)
         let errors = [

@@ -9,6 +9,9 @@ package struct StorageRequest: Sendable {
 
     package static let off: StorageError = StorageError(
         "replicated storage is off; see \"podmesh storage enable --help\"")
+    private static let erasing: StorageError = StorageError(
+        "this node's storage is still being removed; retry in a minute, or follow the removal with "
+            + "\"podmesh storage disable\"")
 
     private let node: String
     private let local: LocalStorage
@@ -40,11 +43,11 @@ package struct StorageRequest: Sendable {
             record?.removal == .approved && (state == nil || cluster?.members.count ?? 1 == 1)
         let isReplaced: Bool = isFinal || record.map { $0.uuid != local.member?.uuid } ?? false
         if isReplaced, cluster != nil, state == nil { throw StorageError(MemberPlanner.noQuorum) }
-        guard !isReplaced else { throw StorageError(MemberPlanner.dropped) }
+        let dropped: StorageError =
+            local.goal?.isLeave == true ? Self.erasing : StorageError(MemberPlanner.dropped)
+        guard !isReplaced else { throw dropped }
         if let member = local.member, member.hasOSD {
-            guard state == nil || state?.osd(of: member) != nil else {
-                throw StorageError(MemberPlanner.dropped)
-            }
+            guard state == nil || state?.osd(of: member) != nil else { throw dropped }
             // Its tool leaves out the labels that the OSD then expects (Ceph's issue 69829).
             if disk.bytes > member.bytes, version.first == 19,
                 version.lexicographicallyPrecedes([19, 2, 3])
