@@ -55,6 +55,10 @@ package struct StorageReport: Sendable, Equatable {
                 return "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
                     + "shows how far that has come"
             }
+            if osd?.isUp == true, state.monitors[name] == nil, !state.quorum.contains(name) {
+                return "the monitor on \(name) has not joined yet; if that lasts, read its "
+                    + "/var/log/podmesh-ceph-mon.log"
+            }
             guard osd?.isUp == true, state.quorum.contains(name) else {
                 return "storage on \(name) is down; start it and read its "
                     + "/var/log/podmesh-ceph-*.log, or run \"podmesh storage disable \(name)\" if "
@@ -88,6 +92,13 @@ package struct StorageReport: Sendable, Equatable {
             problems.append("ReadWriteMany volumes do not serve: \(message); \(fix)")
         } else if state.checks["MDS_INSUFFICIENT_STANDBY"] != nil, cluster.metadataServerCount > 1 {
             problems.append("ReadWriteMany volumes have no standby metadata server; \(fix)")
+        }
+        if let message = state.blockingClient {
+            problems.append(
+                "a hung mount blocks a ReadWriteMany volume: \(message); if that lasts, reboot "
+                    + "the node that is named after \"Client\"")
+        } else if let message = state.checks["MDS_SLOW_REQUEST"] {
+            problems.append("ReadWriteMany volumes stall: \(message); \(fix)")
         }
         return problems
     }

@@ -55,7 +55,7 @@ struct CephClient: Sendable {
             state.addGroups(groups ?? .null, of: osd.number)
         }
         if depth >= .images {
-            state.addChecks(try await ceph(["health"]))
+            state.addChecks(try await ceph(["health", "detail"]))
             state.pool = try? await contents()
         }
         return state

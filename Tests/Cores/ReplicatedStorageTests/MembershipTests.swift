@@ -77,6 +77,21 @@ func state(
         #expect(StorageReport(.of(3), remapping).health == .degraded)
     }
 
+    @Test func `a node that is joining is not reported as down`() {
+        #expect("\(StorageReport(.of(4), state("uuuu")).problems)".contains("n3 has not joined"))
+        #expect("\(StorageReport(.of(4), state("uuud")).problems)".contains("n3 is down"))
+    }
+
+    @Test(arguments: [("MDS_CLIENT_LATE_RELEASE", "Client n2"), ("MDS_SLOW_REQUEST", "1 of them")])
+    func `storage is not healthy while CephFS requests hang`(check: String, expected: String) {
+        var (cluster, ceph, checks) = (StorageCluster.of(3), state("uuu"), [:] as JSON)
+        cluster.isSharing = true
+        checks[check] = ["summary": ["message": "1 of them"], "detail": [["message": "Client n2"]]]
+        ceph.addChecks(["checks": checks])
+        let report = StorageReport(cluster, ceph)
+        #expect(report.health == .degraded && "\(report.problems)".contains(expected))
+    }
+
     @Test func `a disk that has returned wrong bytes is named`() {
         var cluster = StorageCluster.of(3)
         cluster["n1"]?.device = "/dev/sdb"

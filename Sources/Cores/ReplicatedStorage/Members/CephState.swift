@@ -40,6 +40,8 @@ package struct CephState: Sendable {
     private let releaseNames: (monitors: String?, required: String?)
     /// The messages of Ceph's health checks, by their names.
     private(set) var checks: [String: String] = [:]
+    /// Ceph's message about a CephFS client that keeps others waiting. It names the host.
+    private(set) var blockingClient: String?
     private let isRemapping: Bool
     private let groupCount: Int
     private var unsettledGroups: Int
@@ -99,10 +101,13 @@ package struct CephState: Sendable {
                 .compactMap { $0["pg"]?.string })
     }
 
-    /// Takes the output of `ceph health`.
+    /// Takes the output of `ceph health detail`.
     package mutating func addChecks(_ health: JSON) {
         for (name, check) in health["checks"]?.object ?? [:] {
             checks[name] = check["summary"]?["message"]?.string
+            if name.hasBytePrefix("MDS_CLIENT_LATE_RELEASE") {
+                blockingClient = check["detail"]?.array?.first?["message"]?.string
+            }
         }
     }
 
