@@ -165,6 +165,8 @@ package struct GossipCore: Sendable {
         case .tell(let worker, let rows): tell(worker, rows, into: &out)
         case .join(let seeds): onJoin(seeds, at: now, into: &out)
         case .greet(let name, let address):
+            // The worker may remember a higher incarnation, and refuting that takes an allowance.
+            if contacts[name] == nil { contacts[name] = GossipContact() }
             send(.join(local), to: name, address: address, into: &out)
         case .publish(let entry): onPublish(entry, into: &out)
         case .updateTags(let tags): onUpdateTags(tags, into: &out)

@@ -59,6 +59,21 @@ import Testing
         #expect((1...14).contains(pings(accusing: true) - pings(accusing: false)))
     }
 
+    @Test(arguments: [0, 3_600] as [UInt64], [false, true])
+    mutating func `a restored server refutes its departure to a worker that it has greeted`(
+        lead: UInt64, isGreeted: Bool
+    ) {
+        bench = Bench(peers: [])
+        let remembered = bench.core.local.incarnation + lead
+        if isGreeted { _ = bench.step(.greet(worker, Bench.address("w"))) }
+        let effects = say(.member(Bench.member("a", incarnation: remembered, status: .left)))
+        let isTold = Bench.sent(effects).contains {
+            $0.to == "w" && $0.datagram.rumors.contains(.member(bench.core.local))
+        }
+        #expect(isTold == isGreeted)
+        #expect((bench.core.local.incarnation > remembered) == isGreeted)
+    }
+
     @Test mutating func `a worker is not asked to probe while a server can`() {
         var helpers: Set<String> = []
         for _ in 0..<30 {
