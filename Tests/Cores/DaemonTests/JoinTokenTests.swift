@@ -3,6 +3,7 @@ import Base
 import Daemon
 import JSON
 import Objects
+import Store
 import Testing
 
 @Suite struct JoinTokenTests {
@@ -27,6 +28,43 @@ import Testing
             true
         }
         #expect(rejection?.code == code)
+    }
+
+    @Test(arguments: [false, true], [-86_400, 0, 86_400] as [Int64])
+    func `only a token from after its removal admits a node, whatever the clock said`(
+        isTokenNewer: Bool, clockError: Int64
+    ) throws {
+        var machine = try OneMachine()
+        let name = try #require(MachineName("machine-2"))
+        let wall = WallTime(seconds: 1_700_000_000 + clockError)
+        let certified = MachineRecord.Certified(
+            serial: 1, authority: "1", issuedAt: wall, expiry: wall + .minutes(60))
+        var record = MachineRecord(name: name, certified: certified, vaultKey: [1])
+        (record.barredUpTo, record.removedAt) = (certified.serial, wall)
+        let removal = DaemonInput.bootstrap([
+            .put(MachineRecord.key(of: name), record.document.bytes)
+        ])
+        let secrets = "/api/v1/namespaces/kube-system/secrets"
+        let token = """
+            {"metadata":{"name":"bootstrap-token-abcdef"},"type":"bootstrap.kubernetes.io/token",
+             "stringData":{"token-id":"abcdef","token-secret":"0123456789abcdef",
+              "usage-bootstrap-authentication":"true"}}
+            """
+        if isTokenNewer { machine.give(removal) }
+        machine.request(.post, secrets, body: token)
+        if !isTokenNewer { machine.give(removal) }
+        try #require(machine.core.identities.isRemoved(name))
+        // An edit does not make the token a new one.
+        let edited = token.replacing(#""name":"#, with: #""labels":{"a":"b"},"name":"#)
+        let edit = machine.request(.put, "\(secrets)/bootstrap-token-abcdef", body: edited)
+        try #require(machine.responses[edit]?.code == 200)
+
+        let rejection = machine.core.asServer.refusal(ofNewcomer: name, tokenID: "abcdef") { _ in
+            true
+        }
+        #expect(
+            rejection?.message.contains("after this token was created")
+                == (isTokenNewer ? nil : true))
     }
 
     @Test func `a flood of joins waits for seats, and is rejected beyond its queues`() throws {

@@ -178,7 +178,7 @@ def a_worker_returns_with_a_damaged_view_or_none_that_it_can_write():
 @check
 def the_advice_for_a_used_token_keeps_the_role():
     used = join_line("podmesh token create" + " --worker --node-taint a=b:NoSchedule" * HAS_WORKERS)
-    THIRD.run("sleep 1; podmesh reset --yes")
+    THIRD.run("podmesh reset --yes")
     failure(THIRD, "podmesh members", "run the command on a node")
     THIRD.run(advised_line(failure(THIRD, used, "after this token was created")))
     has_its_role(THIRD)

@@ -74,9 +74,10 @@ extension ServerCore {
             node.identities.isRemoved(name)
         {
             // The machine may know a token from the time before.
-            let created = secret[path: ["metadata", "creationTimestamp"]]?.string
-            guard let made = created.flatMap(WallTime.init(rfc3339:)),
-                removedAt.seconds <= made.seconds
+            // Revisions give the order: timestamps have whole seconds, and clocks can be wrong.
+            guard let token = node.store.snapshot[Self.key(ofToken: tokenID)],
+                let removal = node.store.snapshot[MachineRecord.key(of: name)],
+                removal.modRevision < token.createRevision
             else {
                 return StatusError(
                     .unauthorized,
