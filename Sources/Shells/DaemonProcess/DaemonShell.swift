@@ -122,12 +122,9 @@ actor DaemonShell {
     var calls: CallTable?
     private var timer: Scheduled<Void>?
     private var armedAt: Instant?
-    private var lastWallTime = Instant.zero
+    private var wallClock: WallClockSampler = WallClockSampler()
     private var publishedView: UInt64?
     private var signalledView: UInt64 = 0
-
-    /// Timestamps of objects have whole seconds, so the calendar need not be read more often.
-    private static let wallTimePeriod = Span.milliseconds(100)
 
     /// A client's request that is not answered yet, with what a stream needs of it.
     struct ClientExchange {
@@ -257,11 +254,10 @@ actor DaemonShell {
     }
 
     private func turn() {
+        // In this order, a delay that counts from `now` is no shorter on the wall clock.
+        let wall: WallTime = .now
         let now = Instant.now
-        if now - lastWallTime >= Self.wallTimePeriod {
-            lastWallTime = now
-            core.step(.wallTime(.now), at: now, into: &outbox)
-        }
+        if wallClock.sample(wall, at: now) { core.step(.wallTime(wall), at: now, into: &outbox) }
         let inputs = inbox
         inbox.removeAll(keepingCapacity: true)
         isTurnDue = false
