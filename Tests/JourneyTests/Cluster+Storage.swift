@@ -42,11 +42,28 @@ extension Cluster {
     }
 
     func waitForStorage(saying text: String = "is healthy") async throws {
-        try await eventually(within: .seconds(240), "storage status says \(text)") {
-            let status = try await administer("machine-1", "podmesh storage status")
-            guard !status.contains(text) else { return true }
-            try await Task.sleep(for: .seconds(2))
-            throw Failed(status)
+        do {
+            try await eventually(within: .seconds(240), "storage status says \(text)") {
+                let status = try await administer("machine-1", "podmesh storage status")
+                guard !status.contains(text) else { return true }
+                try await Task.sleep(for: .seconds(2))
+                throw Failed(status)
+            }
+        } catch {
+            await printCephState()
+            throw error
+        }
+    }
+
+    /// The nodes and their logs are gone when the test has ended.
+    private func printCephState() async {
+        let script = """
+            timeout 5 ceph daemon /run/podmesh/ceph/osd.asok status 2>&1 || true
+            timeout 5 ceph --conf podmesh/ceph/ceph.conf log last 20 debug 2>&1 || true
+            tail -n 20 /var/log/podmesh-ceph-*.log
+            """
+        for name in names {
+            print("Ceph on \(name):\n\((try? await administer(name, script)) ?? "no response")")
         }
     }
 
