@@ -18,8 +18,8 @@ extension JourneyTests {
                 try await Database(kind: "StatefulSet", storageClass: "replicated", on: "machine-2")
             }
             let steps = [
-                interruptExport, killClient, cutDeletion, moveOneNode, moveAllNodes, rotDisk,
-                loseTwoNodes,
+                interruptExport, killClient, holdOSDDown, cutDeletion, moveOneNode, moveAllNodes,
+                rotDisk, loseTwoNodes,
             ]
             for (number, step) in steps.enumerated() {
                 let time = try await ContinuousClock().measure {
@@ -66,6 +66,19 @@ extension JourneyTests {
             try await run("pkill -KILL -f '^qemu-storage-daemon'", on: 2)
             try await cluster.waitForEvent("VolumeClientDied", saying: "on machine-2 has died")
             try await cluster.waitForEvent("VolumeDetached", saying: "the Pod is stopped")
+        }
+
+        private func holdOSDDown() async throws {
+            // Until it restarts, it waits for more healthy peers than there are.
+            try await run(
+                """
+                \(ceph) daemon /run/podmesh/ceph/osd.asok \
+                    config set osd_heartbeat_min_healthy_ratio 2
+                \(ceph) osd down $(cat podmesh/ceph/osd/whoami)
+                """, on: 3)
+            try await cluster.waitForStorage(saying: "storage on machine-3 is down")
+            try await cluster.waitForStorage()
+            try await cluster.waitForEvent("OSDRestarted", saying: "state: waiting_for_healthy")
         }
 
         /// The image is made large, so that its removal takes long enough to be cut.

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 package import Objects
 
@@ -47,6 +48,13 @@ package struct StorageReport: Sendable, Equatable {
         health = state?.pool == nil ? .unavailable : problems.isEmpty ? .healthy : .degraded
     }
 
+    /// Nodes look for these words in the reports of other releases.
+    private static func outage(on node: String) -> String { "storage on \(node) is down;" }
+
+    func listsAsDown(_ node: String) -> Bool {
+        problems.contains { $0.hasBytePrefix(Self.outage(on: node)) }
+    }
+
     private static func problems(of cluster: StorageCluster, _ state: CephState) -> [String] {
         let names: Set<String> = Set(state.monitors.keys).union(cluster.members.map(\.name))
         var problems: [String] = names.sorted().compactMap { name in
@@ -60,7 +68,7 @@ package struct StorageReport: Sendable, Equatable {
                     + "/var/log/podmesh-ceph-mon.log"
             }
             guard osd?.isUp == true, state.quorum.contains(name) else {
-                return "storage on \(name) is down; start it and read its "
+                return "\(outage(on: name)) start it and read its "
                     + "/var/log/podmesh-ceph-*.log, or run \"podmesh storage disable \(name)\" if "
                     + "it is lost for good"
             }

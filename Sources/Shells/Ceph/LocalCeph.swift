@@ -37,6 +37,7 @@ struct LocalCeph: Sendable {
                 local.monitors = CephState.monitors(in: status)
                 local.isInQuorum = ["leader", "peon"].contains(status["state"])
             }
+            local.osdState = AdminSocket.ask(.osd, ["prefix": "status"])?["state"]?.string
             let counters: JSON? =
                 AdminSocket.ask(.osd, ["prefix": "perf dump", "logger": "bluestore"])?["bluestore"]
             // Checksum errors are among them. The counter lost its prefix in Ceph 17.

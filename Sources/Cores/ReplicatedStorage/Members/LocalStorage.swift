@@ -68,6 +68,8 @@ package struct LocalStorage: Sendable {
     package var monitors: [String: String]?
     package var isInQuorum: Bool = false
     package var running: Set<CephDaemon> = []
+    /// Such as `booting` or `active`. Nil until its OSD has opened its disk, and while it hangs.
+    package var osdState: String?
     /// The package `ceph-mds` is not installed.
     package var lacksMetadataServer: Bool = false
     /// Since its OSD started.

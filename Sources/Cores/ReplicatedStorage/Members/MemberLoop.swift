@@ -22,6 +22,7 @@ struct MemberLoop: Sendable {
     private static let attemptsMax: Int = 3
 
     private var planner: MemberPlanner
+    private var watchdog: OSDWatchdog = OSDWatchdog()
     private(set) var due: Instant = .zero
     /// Of the Secret when the round began.
     private var version: String?
@@ -55,6 +56,8 @@ struct MemberLoop: Sendable {
             if local.isInQuorum || !local.hasMonitor || lastInQuorum == nil { lastInQuorum = now }
             (planner.local, planner.ceph) = (local, nil)
             planner.isMonitorLate = now - (lastInQuorum ?? now) >= Self.quorumPatience
+            watchdog.observe(local, view.report, at: now)
+            planner.isOSDLate = watchdog.isDue
         case (.look(let depth), .success(.ceph(let state))): planner.ceph = (depth, state)
         case (.look, _): planner.ceph = (.images, nil)
         case (_, .failure(let error)):

@@ -32,6 +32,7 @@ struct MemberPlanner: Sendable {
     var ceph: (depth: StorageAction.Depth, state: CephState?)?
     var mayStart: Bool = true
     var isMonitorLate: Bool = false
+    var isOSDLate: Bool = false
 
     init(node: String, address: String) { (self.node, self.address) = (node, address) }
 
@@ -53,6 +54,7 @@ struct MemberPlanner: Sendable {
             try supervise()
             try publish()
             try repairMonitor()
+            try repairOSD()
             try enable()
             try removeOthers()
             return nil
@@ -207,6 +209,20 @@ struct MemberPlanner: Sendable {
     private func warning(_ reason: String, _ message: String) -> StorageAction {
         let subject: ObjectKey = ObjectKey(.nodes, name: node)
         return .warn(StorageWarning(subject: subject, uid: node, reason: reason, message: message))
+    }
+
+    /// Stops an OSD that runs but stays down. The next round starts it.
+    private func repairOSD() throws(MemberStep) {
+        guard isOSDLate, let member = local.member, try look()?.osd(of: member)?.isUp == false
+        else { return }
+        let state: String = local.osdState ?? "not responding"
+        let message: String =
+            "the OSD on \(node) stayed down (state: \(state)) and was restarted; if it goes down "
+            + "again, check the firewall between the storage nodes and read "
+            + "/var/log/podmesh-ceph-osd.log"
+        throw .run(
+            "Restarting the OSD, which stays down (state: \(state)).",
+            [.stop(.osd), warning("OSDRestarted", message)])
     }
 
     /// Brings a monitor back whose map keeps it out of the quorum.

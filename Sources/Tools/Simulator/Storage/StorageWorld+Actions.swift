@@ -14,6 +14,7 @@ extension StorageWorld {
         local.hasMonitor = local.monitors != nil
         local.isInQuorum = ceph.monitors.quorums.contains { $0.contains(node.name) }
         if node.osdAddress != nil { local.running.insert(.osd) }
+        local.osdState = node.osdAddress == nil ? nil : "active"
         if node.metadataAddress != nil { local.running.insert(.metadataServer) }
         if ceph.monitors.running[node.name] != nil { local.running.insert(.monitor) }
         local.readErrors = node.readErrors
