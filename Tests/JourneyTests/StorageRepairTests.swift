@@ -18,7 +18,7 @@ extension JourneyTests {
                 try await Database(kind: "StatefulSet", storageClass: "replicated", on: "machine-2")
             }
             let steps = [
-                interruptExport, killClient, holdOSDDown, cutDeletion, moveOneNode, moveAllNodes,
+                interruptExport, killClient, hangOSD, cutDeletion, moveOneNode, moveAllNodes,
                 rotDisk, loseTwoNodes,
             ]
             for (number, step) in steps.enumerated() {
@@ -68,17 +68,12 @@ extension JourneyTests {
             try await cluster.waitForEvent("VolumeDetached", saying: "the Pod is stopped")
         }
 
-        private func holdOSDDown() async throws {
-            // Until it restarts, it waits for more healthy peers than there are.
+        private func hangOSD() async throws {
             try await run(
-                """
-                \(ceph) daemon /run/podmesh/ceph/osd.asok \
-                    config set osd_heartbeat_min_healthy_ratio 2
-                \(ceph) osd down $(cat podmesh/ceph/osd/whoami)
-                """, on: 3)
+                "pkill -STOP ceph-osd; \(ceph) osd down $(cat podmesh/ceph/osd/whoami)", on: 3)
             try await cluster.waitForStorage(saying: "storage on machine-3 is down")
             try await cluster.waitForStorage()
-            try await cluster.waitForEvent("OSDRestarted", saying: "state: waiting_for_healthy")
+            try await cluster.waitForEvent("OSDRestarted", saying: "state: not responding")
         }
 
         /// The image is made large, so that its removal takes long enough to be cut.

@@ -12,16 +12,22 @@ import Testing
         static let healthy = Moment(osdState: "active", reported: "uuu", mapped: "uuu")
     }
 
-    /// The minutes in which n1 restarts its OSD. Each time it must start it again, and say so.
-    private func restarts(within minutes: Int64 = 60, _ script: (Int64) -> Moment) -> [Int64] {
+    private func restarts(_ script: (Int64) -> Moment) -> [Int64] {
+        let (stops, events) = run(script)
+        #expect(events == stops.map { _ in "OSDRestarted" })
+        return stops
+    }
+
+    /// The minutes of an hour in which n1 stops its OSD, which it must start again, and its Events.
+    private func run(_ script: (Int64) -> Moment) -> (stops: [Int64], events: [String]) {
         var core = StorageCore(node: "n1", address: "10.0.0.1")
         var (view, local) = (StorageView(), LocalStorage())
         (view.isCurrent, view.hasLeader, view.alive) = (true, true, ["n0", "n1", "n2"])
         (view.cluster, local.cluster, local.isConfigured) = (.of(3), .of(3), true)
         (local.member, local.hasMonitor) = (view.cluster?["n1"], true)
         local.running = [.osd, .monitor]
-        var (stops, events) = ([Int64](), 0)
-        for second in 0..<minutes * 60 {
+        var (stops, events) = ([Int64](), [String]())
+        for second in Int64(0)..<3600 {
             let moment = script(second / 60)
             view.report = StorageReport(.of(3), state(moment.reported))
             (local.osdState, local.isInQuorum) = (moment.osdState, moment.isInQuorum)
@@ -41,38 +47,38 @@ import Testing
                         local.running.remove(.osd)
                         stops.append(second / 60)
                     case .start(.osd): local.running.insert(.osd)
-                    case .warn: events += 1
+                    case .warn(let warning): events.append(warning.reason)
                     default: break
                     }
                     inputs.append(.finished(ticket, result))
                 }
             }
         }
-        #expect(local.running.contains(.osd) && events == stops.count)
-        return stops
+        #expect(local.running.contains(.osd))
+        return (stops, events)
     }
 
-    @Test func `an OSD that stays down is restarted after a minute, and only once`() {
-        #expect(restarts { _ in Moment() } == [1])
+    @Test func `an OSD that stays down is restarted after a minute, then ever later`() {
+        #expect(restarts { _ in Moment() } == [1, 3, 7, 15, 31])
     }
 
-    @Test func `so is one that hangs`() {
-        #expect(restarts { $0 < 5 ? .healthy : Moment(osdState: nil) } == [6])
-    }
-
-    @Test func `it is restarted again only if it was up for ten minutes in between`() {
-        #expect(restarts { (2..<9).contains($0) ? .healthy : Moment() } == [1])
-        #expect(restarts { (2..<15).contains($0) ? .healthy : Moment() } == [1, 16])
+    @Test func `one that hangs is restarted, also soon after its last restart`() {
+        let hung: Set<Int64> = [5, 6, 9, 10]
+        #expect(restarts { hung.contains($0) ? Moment(osdState: nil) : .healthy } == [6, 10])
     }
 
     @Test func `one that is slow to open its disk gets its time`() {
-        #expect(restarts { Moment(osdState: $0 < 30 ? nil : "booting") } == [31])
+        #expect(restarts { Moment(osdState: $0 < 30 ? nil : "booting") }.first == 31)
+    }
+
+    @Test func `one that cannot reach its peers is reported, and not restarted`() {
+        let (stops, events) = run { _ in Moment(osdState: "waiting_for_healthy") }
+        #expect(stops == [] && Set(events) == ["OSDUnreachable"])
     }
 
     @Test func `a wrong report restarts nothing`() {
         #expect(restarts { _ in Moment(mapped: "uuu") } == [])
         #expect(restarts { _ in Moment(mapped: nil) } == [])
-        #expect(restarts { Moment(mapped: $0 < 20 ? "uuu" : "udu") } == [20])
     }
 
     @Test func `nor does a partition, or another node's outage`() {

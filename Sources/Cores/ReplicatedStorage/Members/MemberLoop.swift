@@ -56,8 +56,7 @@ struct MemberLoop: Sendable {
             if local.isInQuorum || !local.hasMonitor || lastInQuorum == nil { lastInQuorum = now }
             (planner.local, planner.ceph) = (local, nil)
             planner.isMonitorLate = now - (lastInQuorum ?? now) >= Self.quorumPatience
-            watchdog.observe(local, view.report, at: now)
-            planner.isOSDLate = watchdog.isDue
+            planner.isOSDLate = watchdog.observe(local, view.report, at: now)
         case (.look(let depth), .success(.ceph(let state))): planner.ceph = (depth, state)
         case (.look, _): planner.ceph = (.images, nil)
         case (_, .failure(let error)):

@@ -216,10 +216,16 @@ struct MemberPlanner: Sendable {
         guard isOSDLate, let member = local.member, try look()?.osd(of: member)?.isUp == false
         else { return }
         let state: String = local.osdState ?? "not responding"
+        // A new process would be marked up at once, and stall volumes until its peers report it.
+        guard state != "waiting_for_healthy" else {
+            let message: String =
+                "the OSD on \(node) cannot reach the other OSDs; allow TCP ports 3310 to 3326 "
+                + "between the storage nodes, and read /var/log/podmesh-ceph-osd.log"
+            throw .run(message, [warning("OSDUnreachable", message)])
+        }
         let message: String =
-            "the OSD on \(node) stayed down (state: \(state)) and was restarted; if it goes down "
-            + "again, check the firewall between the storage nodes and read "
-            + "/var/log/podmesh-ceph-osd.log"
+            "the OSD on \(node) stayed down (state: \(state)) and was restarted; if that happens "
+            + "again, read /var/log/podmesh-ceph-osd.log"
         throw .run(
             "Restarting the OSD, which stays down (state: \(state)).",
             [.stop(.osd), warning("OSDRestarted", message)])

@@ -3,33 +3,29 @@ import Base
 /// Notices an OSD that runs but stays down. One that was marked down normally boots again within
 /// seconds; nothing in Ceph restarts one that does not.
 ///
-/// Invariants:
-/// 1. An OSD that is still opening its disk is left alone, however long that takes.
-/// 2. A restart that did not help is not repeated. An OSD also stays down when it cannot reach its
-///    peers, and then each restart stalls volumes until they have reported it again.
+/// An OSD that is still opening its disk is left alone, however long that takes. One that is slow
+/// to catch up gets twice as long after each restart.
 struct OSDWatchdog: Sendable {
-    private static let patience: Span = .minutes(1)
-    /// How long storage must be up after a restart to show that it helped.
-    private static let probation: Span = .minutes(10)
+    private static let patienceMin: Span = .minutes(1)
+    /// Less than the hour for which an Event is kept.
+    private static let patienceMax: Span = .minutes(32)
 
-    /// Whether the OSD must be restarted if Ceph's map confirms that it is down.
-    private(set) var isDue: Bool = false
     /// It stays true if the process hangs later.
     private var hasStarted: Bool = false
     private var downSince: Instant?
-    private var probationEnd: Instant = .zero
+    private var patience: Span = patienceMin
 
+    /// Returns whether the OSD needs help now, if Ceph's map confirms that it is down.
+    ///
     /// - Parameter report: the coordinator's, which spares each node a regular look at Ceph.
-    mutating func observe(_ local: LocalStorage, _ report: StorageReport?, at now: Instant) {
-        let isRunning: Bool = local.running.contains(.osd)
+    mutating func observe(_ local: LocalStorage, _ report: StorageReport?, at now: Instant) -> Bool
+    {
         let isDown: Bool = local.member.map { report?.listsAsDown($0.name) == true } ?? false
-        if (isDue && !isRunning) || (isDown && now < probationEnd) {
-            probationEnd = now + Self.probation
-        }
-        hasStarted = isRunning && (hasStarted || local.osdState != nil)
-        let isSuspect: Bool = isDown && hasStarted && local.isInQuorum && now >= probationEnd
-        downSince = isSuspect ? downSince ?? now : nil
-        isDue = now - (downSince ?? now) >= Self.patience
-        if isDue { downSince = now }
+        if !isDown { patience = Self.patienceMin }
+        hasStarted = local.running.contains(.osd) && (hasStarted || local.osdState != nil)
+        downSince = isDown && hasStarted && local.isInQuorum ? downSince ?? now : nil
+        guard let since = downSince, now - since >= patience else { return false }
+        (downSince, patience) = (now, min(Self.patienceMax, patience * 2))
+        return true
     }
 }
