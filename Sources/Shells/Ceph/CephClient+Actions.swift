@@ -33,6 +33,8 @@ extension CephClient {
             .rejectMonitorClients, .discardMonitor, .provideDisk, .formatOSD, .expandOSD, .eraseOSD,
             .removeFiles:
             try await CephFiles.withLock { try await change(local, action) }
+        case .refreshOSD:
+            try await ceph(["daemon", "\(CephFiles.run)/osd.asok", "get_latest_osdmap"])
         case .removeMonitor(let name): try await ceph(["mon", "rm", name])
         case .registerOSD(let uuid): try await ceph(["osd", "new", uuid])
         case .markIn(let osd):

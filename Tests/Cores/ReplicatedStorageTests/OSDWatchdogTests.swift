@@ -47,6 +47,7 @@ import Testing
                         local.running.remove(.osd)
                         stops.append(second / 60)
                     case .start(.osd): local.running.insert(.osd)
+                    case .refreshOSD: events.append("refreshed")
                     case .warn(let warning): events.append(warning.reason)
                     default: break
                     }
@@ -74,6 +75,11 @@ import Testing
     @Test func `one that cannot reach its peers is reported, and not restarted`() {
         let (stops, events) = run { _ in Moment(osdState: "waiting_for_healthy") }
         #expect(stops == [] && Set(events) == ["OSDUnreachable"])
+    }
+
+    @Test func `one that has missed that it is down is told, and not restarted`() {
+        let (stops, events) = run { _ in Moment(osdState: "active") }
+        #expect(stops == [] && Set(events) == ["refreshed"])
     }
 
     @Test func `a wrong report restarts nothing`() {

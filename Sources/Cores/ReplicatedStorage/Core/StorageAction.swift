@@ -44,6 +44,8 @@ package enum StorageAction: Sendable, Equatable {
     case provideDisk(OSDDisk)
     case formatOSD
     case expandOSD
+    /// Makes the running OSD fetch the newest map.
+    case refreshOSD
     /// Destroys this node's copies, and then its member record.
     case eraseOSD
     case removeFiles

@@ -216,7 +216,11 @@ struct MemberPlanner: Sendable {
         guard isOSDLate, let member = local.member, try look()?.osd(of: member)?.isUp == false
         else { return }
         let state: String = local.osdState ?? "not responding"
-        // A new process would be marked up at once, and stall volumes until its peers report it.
+        // These two may be cut off from their peers. A new process would be marked up at once, and
+        // stall volumes until they report it.
+        guard state != "active" else {
+            throw .run("Telling the OSD that it was marked down.", [.refreshOSD])
+        }
         guard state != "waiting_for_healthy" else {
             let message: String =
                 "the OSD on \(node) cannot reach the other OSDs; allow TCP ports 3310 to 3326 "

@@ -79,7 +79,7 @@ extension StorageWorld {
         case .evictWatchers(let name):
             try requireCeph(index, withPool: true)
             ceph.images[name]?.watchers = []
-        case .evictSnapshotReaders: try requireCeph(index)
+        case .evictSnapshotReaders, .refreshOSD: try requireCeph(index)
         case .createImage, .renameImage, .growImage, .removeImage, .removeExportSnapshot:
             try requireCeph(index, withPool: true)
             try changeImage(action)
