@@ -18,8 +18,8 @@ extension JourneyTests {
                 try await Database(kind: "StatefulSet", storageClass: "replicated", on: "machine-2")
             }
             let steps = [
-                interruptExport, killClient, hangOSD, cutDeletion, moveOneNode, moveAllNodes,
-                rotDisk, loseTwoNodes,
+                interruptExport, killClient, hangOSD, { try await blockOSD(under: database) },
+                cutDeletion, moveOneNode, moveAllNodes, rotDisk, loseTwoNodes,
             ]
             for (number, step) in steps.enumerated() {
                 let time = try await ContinuousClock().measure {
@@ -74,6 +74,22 @@ extension JourneyTests {
             try await cluster.waitForStorage(saying: "storage on machine-3 is down")
             try await cluster.waitForStorage()
             try await cluster.waitForEvent("OSDRestarted", saying: "state: not responding")
+        }
+
+        private func blockOSD(under database: Database) async throws {
+            try await run(
+                """
+                nft 'table inet oops { chain in { type filter hook input priority -10;
+                    iifname != lo tcp dport 3311-3326 drop; }; }'
+                """, on: 3)
+            try await waitUntil("\(ceph) osd tree | grep -w down")
+            try await database.waitForCommits(on: "machine-2")
+            // An OSD that flaps is up again within seconds.
+            try await run("for i in $(seq 10); do \(ceph) osd tree | grep -w down; sleep 1; done")
+            try await cluster.waitForStorage(saying: "the OSD on machine-3 is unreachable")
+            try await cluster.waitForEvent("OSDUnreachable", saying: "the OSD on machine-3")
+            try await run("nft delete table inet oops", on: 3)
+            try await cluster.waitForStorage()
         }
 
         /// The image is made large, so that its removal takes long enough to be cut.

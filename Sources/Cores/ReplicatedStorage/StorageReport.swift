@@ -19,6 +19,9 @@ package struct StorageReport: Sendable, Equatable {
         ("OSD_NEARFULL", growth), ("OSD_BACKFILLFULL", growth), ("OSD_FULL", growth),
     ]
     private static let growth: String = "run \"podmesh storage enable\" with a larger size"
+    static let openPorts: String =
+        "allow TCP ports 3310 to 3326 between the storage nodes, and read its "
+        + "/var/log/podmesh-ceph-osd.log"
 
     /// How many problems of single volumes are listed.
     private static let volumesMax: Int = 20
@@ -50,9 +53,14 @@ package struct StorageReport: Sendable, Equatable {
 
     /// Nodes look for these words in the reports of other releases.
     private static func outage(on node: String) -> String { "storage on \(node) is down;" }
+    private static func blockage(on node: String) -> String { "the OSD on \(node) is unreachable;" }
 
     func listsAsDown(_ node: String) -> Bool {
         problems.contains { $0.hasBytePrefix(Self.outage(on: node)) }
+    }
+
+    func listsAsUnreachable(_ node: String) -> Bool {
+        problems.contains { $0.hasBytePrefix(Self.blockage(on: node)) }
     }
 
     private static func problems(of cluster: StorageCluster, _ state: CephState) -> [String] {
@@ -63,6 +71,7 @@ package struct StorageReport: Sendable, Equatable {
                 return "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
                     + "shows how far that has come"
             }
+            if osd?.isHeld == true { return "\(blockage(on: name)) \(openPorts)" }
             if osd?.isUp == true, state.monitors[name] == nil, !state.quorum.contains(name) {
                 return "the monitor on \(name) has not joined yet; if that lasts, read its "
                     + "/var/log/podmesh-ceph-mon.log"

@@ -3,13 +3,15 @@ import ReplicatedStorage
 import Testing
 
 /// - Parameter osds: `u` for each that is up, `d` for each that is down, `o` for up and out.
+///   `U` and `D` have the flag `noup`.
 func state(
     _ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2, remapped: JSON = []
 ) -> CephState {
     let list = osds.enumerated().map { number, letter -> JSON in
         [
             "osd": .integer(Int64(number)), "uuid": .string("u\(number)"),
-            "up": letter == "d" ? 0 : 1, "in": letter == "o" ? 0 : 1, "up_from": 5,
+            "up": "dD".contains(letter) ? 0 : 1, "in": letter == "o" ? 0 : 1, "up_from": 5,
+            "state": "UD".contains(letter) ? ["noup"] : [],
         ]
     }
     let pool: JSON = ["size": size, "min_size": minSize, "pg_num": 1]

@@ -20,6 +20,13 @@ import Testing
         }
     }
 
+    @Test(arguments: [1, 2, 3, 4] as [UInt64])
+    func `an OSD behind a firewall does not flap, and returns when it is needed`(seed: UInt64) {
+        var simulation = StorageSimulation(seed: seed, isSharing: seed > 2)
+        #expect(simulation.run() == nil)
+        #expect(simulation.blockOSD() == nil)
+    }
+
     @Test func `an event's commands wait for the end of a partition`() {
         var simulation = StorageSimulation(seed: 1_798_662_757)
         #expect(simulation.run() == nil)

@@ -68,6 +68,7 @@ package struct StorageCore: Sendable {
     private var snapshots: SnapshotGuard
     private var readers: SnapshotReaderFence = SnapshotReaderFence()
     private var relay: VerdictRelay = VerdictRelay()
+    private var flapping: FlapGuard
     package private(set) var deadline: Instant?
 
     package init(node: String, address: String) {
@@ -76,6 +77,7 @@ package struct StorageCore: Sendable {
         clients = ClientPlanner(node: node)
         coordinator = Coordinator(node: node)
         snapshots = SnapshotGuard(node: node)
+        flapping = FlapGuard(node: node)
     }
 
     package mutating func step(
@@ -98,12 +100,15 @@ package struct StorageCore: Sendable {
         if view.cluster != nil, !runner.isBusy(.clients), let task = clients.begin(at: now) {
             runner.start(task, &out)
         }
+        if !runner.isBusy(.flapping), let task = flapping.begin(view, member.local, at: now) {
+            runner.start(task, &out)
+        }
         for task in readers.tasks(view, on: node, at: now) { runner.start(task, &out) }
         coordinator.advance(view, &runner, at: now, &out)
         coordinator.noteStarted(runner.startBacklog(&out))
         // What is due and has not begun waits for a result, or for another view.
-        deadline = (coordinator.deadlines + readers.deadlines + [member.due, clients.due])
-            .filter { $0 > now }.min()
+        let rounds: [Instant] = [member.due, clients.due, flapping.due]
+        deadline = (coordinator.deadlines + readers.deadlines + rounds).filter { $0 > now }.min()
     }
 
     private mutating func relayVerdicts(_ out: inout Outbox<StorageEffect>) {
@@ -124,6 +129,10 @@ package struct StorageCore: Sendable {
         guard task.lane != .member else {
             if let next = member.onEnded(result, view, at: now, &out) { runner.start(next, &out) }
             return
+        }
+        if task.lane == .flapping, let next = flapping.onEnded(result, view, member.local, at: now)
+        {
+            runner.start(next, &out)
         }
         switch result {
         case .success(.clients(let found)):

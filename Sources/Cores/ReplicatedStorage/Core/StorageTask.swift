@@ -6,7 +6,7 @@ package import Objects
 package struct StorageTask: Sendable, Equatable {
     /// A lane runs one task at a time, and waits for no other.
     enum Lane: Sendable, Hashable {
-        case member, clients, report, upkeep, listing, verdict, snapshots
+        case member, clients, report, upkeep, listing, verdict, snapshots, flapping
         case snapshot(String)
         case attachment(String)
         case image(String)

@@ -100,7 +100,9 @@ extension StorageTask {
         case .attachment, .image: failure?.reason ?? "sweep"
         case .client: "client"
         case .warning: "warning"
-        case .member, .clients, .report, .upkeep, .listing, .verdict, .snapshots, .snapshot: nil
+        case .member, .clients, .report, .upkeep, .listing, .verdict, .snapshots, .snapshot,
+            .flapping:
+            nil
         }
     }
 }

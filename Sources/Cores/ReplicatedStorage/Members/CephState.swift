@@ -8,8 +8,10 @@ package struct CephState: Sendable {
         package let number: Int64
         let uuid: String
         package let isUp: Bool
-        /// Whether it may start, and is given data.
+        /// Whether it is given data.
         let isIn: Bool
+        /// It has the flag `noup`: once down, it stays down.
+        let isHeld: Bool
         fileprivate let hasBeenUp: Bool
         /// The placement groups that it holds; nil if it has not said.
         var groups: Set<String>?
@@ -53,8 +55,8 @@ package struct CephState: Sendable {
         osds = (map["osds"]?.array ?? []).map {
             OSD(
                 number: $0["osd"]?.integer ?? -1, uuid: $0["uuid"]?.string ?? "",
-                isUp: $0["up"] == 1, isIn: $0["in"] == 1 && !$0["state"].strings.contains("noup"),
-                hasBeenUp: $0["up_from"] != 0)
+                isUp: $0["up"] == 1, isIn: $0["in"] == 1,
+                isHeld: $0["state"].strings.contains("noup"), hasBeenUp: $0["up_from"] != 0)
         }
         epoch = map["epoch"]?.integer ?? 0
         let listed: [JSON] = map["pools"]?.array ?? []
@@ -140,6 +142,12 @@ package struct CephState: Sendable {
             members.contains { $0.uuid == osd.uuid }
                 || (hasStranger && !osd.isUp && !cluster.members.contains { $0.uuid == osd.uuid })
         }
+    }
+
+    /// Whether volumes serve without it.
+    func canSpare(_ osd: OSD) -> Bool {
+        let others: [OSD] = osds.filter { $0.number != osd.number && $0.hasBeenUp }
+        return others.count >= 2 && others.allSatisfy(\.isUp)
     }
 
     func holdsEverything(without numbers: [Int64]) -> Bool {

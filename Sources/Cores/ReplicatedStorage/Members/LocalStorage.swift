@@ -80,6 +80,7 @@ package struct LocalStorage: Sendable {
     package init() {}
 
     var hasOSD: Bool { member?.hasOSD == true }
+    var isWaitingToBoot: Bool { osdState == "preboot" }
 }
 
 /// What a node is doing about its goal, or about another node's removal.

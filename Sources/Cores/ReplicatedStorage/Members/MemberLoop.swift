@@ -37,6 +37,9 @@ struct MemberLoop: Sendable {
 
     init(node: String, address: String) { planner = MemberPlanner(node: node, address: address) }
 
+    /// As it was last inspected.
+    var local: LocalStorage { planner.local }
+
     mutating func hurry() { due = .zero }
 
     mutating func begin(_ view: StorageView, at now: Instant) -> StorageTask? {

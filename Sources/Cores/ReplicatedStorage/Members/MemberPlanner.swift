@@ -223,8 +223,7 @@ struct MemberPlanner: Sendable {
         }
         guard state != "waiting_for_healthy" else {
             let message: String =
-                "the OSD on \(node) cannot reach the other OSDs; allow TCP ports 3310 to 3326 "
-                + "between the storage nodes, and read /var/log/podmesh-ceph-osd.log"
+                "the OSD on \(node) cannot reach the other OSDs; \(StorageReport.openPorts)"
             throw .run(message, [warning("OSDUnreachable", message)])
         }
         let message: String =

@@ -77,7 +77,7 @@ struct ModelCeph {
         monitors.advance()
         guard !monitors.quorum.isEmpty else { return }
         for (number, osd) in osds.sorted(by: { $0.key < $1.key }) {
-            let isUp: Bool = running.contains(osd.uuid) && !osd.isHeld
+            let isUp: Bool = running.contains(osd.uuid) && (osd.isUp || !osd.isHeld)
             guard isUp != osd.isUp, !isUp || random.chance(0.5) else { continue }
             osds[number]?.isUp = isUp
             osds[number]?.hasBeenUp = true

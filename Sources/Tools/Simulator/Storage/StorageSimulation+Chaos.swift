@@ -28,6 +28,10 @@ extension StorageSimulation {
                 world.nodes[world.random.below(world.nodes.count)].isolatedUntil =
                     world.now + world.random.span(from: .seconds(2), to: .seconds(20))
             }
+            if world.random.chance(0.02) {
+                world.nodes[world.random.below(world.nodes.count)].firewalledUntil =
+                    world.now + world.random.span(from: .seconds(2), to: .seconds(60))
+            }
             world.tick()
             check(&world)
         }
@@ -98,12 +102,16 @@ extension StorageSimulation {
             return "a node is off"
         }
         if world.nodes.indices.contains(where: world.isIsolated) { return "a node is partitioned" }
+        if world.nodes.contains(where: { world.now < $0.firewalledUntil }) {
+            return "a node is behind a firewall"
+        }
         guard let cluster = view.cluster else {
             return world.nodes.contains { $0.cluster != nil } ? "storage is not gone" : nil
         }
         let names: [String] = cluster.members.map(\.name)
         guard ceph.monitors.quorum == names, ceph.monitors.map?.addresses.count == names.count,
-            ceph.osds.count == names.count, ceph.osds.values.allSatisfy({ $0.isUp && $0.isIn }),
+            ceph.osds.count == names.count,
+            ceph.osds.values.allSatisfy({ $0.isUp && $0.isIn && !$0.isHeld }),
             cluster.members.allSatisfy({ $0.removal == nil })
         else { return "Ceph's members are not the Secret's" }
         guard ceph.isClean, ceph.pool?.size == min(3, names.count),

@@ -14,7 +14,9 @@ extension StorageWorld {
         local.hasMonitor = local.monitors != nil
         local.isInQuorum = ceph.monitors.quorums.contains { $0.contains(node.name) }
         if node.osdAddress != nil { local.running.insert(.osd) }
-        local.osdState = node.osdAddress == nil ? nil : "active"
+        local.osdState = node.osdAddress.map { _ in
+            ceph.osds[node.member?.osd ?? -1]?.isUp == true ? "active" : "preboot"
+        }
         if node.metadataAddress != nil { local.running.insert(.metadataServer) }
         if ceph.monitors.running[node.name] != nil { local.running.insert(.monitor) }
         local.readErrors = node.readErrors
@@ -51,6 +53,9 @@ extension StorageWorld {
         switch action {
         case .inspectNode: return .node(local(index))
         case .inspectClients: return .clients(clients(index))
+        case .probeOSD(let address):
+            return .probe(
+                isOpen: nodes.contains { $0.osdAddress == address && $0.firewalledUntil <= now })
         case .write(let change): try write(change, from: index)
         case .warn(let warning): try write(warning.write(at: WallTime(seconds: 0)), from: index)
         case .createCluster: try write(founding(on: index), from: index)
@@ -62,7 +67,8 @@ extension StorageWorld {
             try requireCeph(index)
             return .ceph(ceph.state(depth))
         case .createMonitor, .removeMonitor, .registerOSD, .markIn, .markOut, .markDown, .holdDown,
-            .purge, .createPool, .setPool, .requireRelease, .trimMaps, .blocklist, .unblocklist:
+            .setNoUp, .purge, .createPool, .setPool, .requireRelease, .trimMaps, .blocklist,
+            .unblocklist:
             try requireCeph(index)
             try changeMaps(action, on: index)
         case .listImages(let known):
@@ -183,6 +189,7 @@ extension StorageWorld {
         case .holdDown(let osd):
             ceph.osds[osd]?.isUp = false
             ceph.osds[osd]?.isHeld = true
+        case .setNoUp(let osd, let isSet): ceph.osds[osd]?.isHeld = isSet
         case .purge(let number):
             guard ceph.osds[number]?.isUp != true else { throw StorageError("the OSD is up") }
             guard let osd = ceph.osds.removeValue(forKey: number) else { return }

@@ -23,6 +23,8 @@ struct StorageNode {
     var view: StorageView = StorageView()
     /// Until then it reaches Ceph but not the other daemons, which it takes for restarting.
     var isolatedUntil: Instant = .zero
+    /// Until then the other nodes cannot connect to its OSD.
+    var firewalledUntil: Instant = .zero
     var osdAddress: String?
     var metadataAddress: String?
     var readErrors: Int64 = 0
@@ -89,6 +91,7 @@ struct StorageWorld {
         (node.clientRecords, node.bootAt) = (
             old.clientRecords, span.map { now + $0 } ?? .distantFuture
         )
+        node.firewalledUntil = old.firewalledUntil
         nodes[index] = node
         ceph.monitors.running[old.name] = nil
         cutCount += 1
@@ -174,7 +177,7 @@ struct StorageWorld {
                 try perform(action, on: index)
             }
             switch action {
-            case .inspectNode, .inspectClients, .inspectCeph, .listImages: break
+            case .inspectNode, .inspectClients, .inspectCeph, .listImages, .probeOSD: break
             default:
                 log("\(nodes[index].name) \(Self.text(action)): \(result)")
                 checkInvariants()
