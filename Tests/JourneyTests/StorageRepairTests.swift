@@ -76,13 +76,17 @@ extension JourneyTests {
             try await cluster.waitForEvent("OSDRestarted", saying: "state: not responding")
         }
 
+        /// Connections that exist stay open, as with ufw. Ceph alone would notice nothing.
         private func blockOSD(under database: Database) async throws {
             try await run(
                 """
                 nft 'table inet oops { chain in { type filter hook input priority -10;
-                    iifname != lo tcp dport 3311-3326 drop; }; }'
+                    ct state established,related accept; iifname != lo tcp dport 3311-3326 drop; }; }'
                 """, on: 3)
             try await waitUntil("\(ceph) osd tree | grep -w down")
+            try await database.move(to: "machine-1")
+            try await database.waitForCommits(on: "machine-1")
+            try await database.move(to: "machine-2")
             try await database.waitForCommits(on: "machine-2")
             // An OSD that flaps is up again within seconds.
             try await run("for i in $(seq 10); do \(ceph) osd tree | grep -w down; sleep 1; done")

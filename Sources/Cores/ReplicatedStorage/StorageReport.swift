@@ -19,9 +19,7 @@ package struct StorageReport: Sendable, Equatable {
         ("OSD_NEARFULL", growth), ("OSD_BACKFILLFULL", growth), ("OSD_FULL", growth),
     ]
     private static let growth: String = "run \"podmesh storage enable\" with a larger size"
-    static let openPorts: String =
-        "allow TCP ports 3310 to 3326 between the storage nodes, and read its "
-        + "/var/log/podmesh-ceph-osd.log"
+    static let openPorts: String = "allow TCP ports 3310 to 3326 between the storage nodes"
 
     /// How many problems of single volumes are listed.
     private static let volumesMax: Int = 20
@@ -71,12 +69,14 @@ package struct StorageReport: Sendable, Equatable {
                 return "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
                     + "shows how far that has come"
             }
-            if osd?.isHeld == true { return "\(blockage(on: name)) \(openPorts)" }
-            if osd?.isUp == true, state.monitors[name] == nil, !state.quorum.contains(name) {
-                return "the monitor on \(name) has not joined yet; if that lasts, read its "
-                    + "/var/log/podmesh-ceph-mon.log"
+            if osd?.isHeld == true {
+                return "\(blockage(on: name)) check that the node is on, and \(openPorts)"
             }
-            guard osd?.isUp == true, state.quorum.contains(name) else {
+            if osd?.isUp == true, !state.quorum.contains(name) {
+                return "the monitor on \(name) has not joined yet; if that lasts, check that the "
+                    + "node is on, allow TCP port 3310, and read its /var/log/podmesh-ceph-mon.log"
+            }
+            guard osd?.isUp == true else {
                 return "\(outage(on: name)) start it and read its "
                     + "/var/log/podmesh-ceph-*.log, or run \"podmesh storage disable \(name)\" if "
                     + "it is lost for good"

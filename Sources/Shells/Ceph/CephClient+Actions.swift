@@ -26,8 +26,8 @@ extension CephClient {
             _ = try await api.get(StorageReport.key)
             return .images(pool)
         case .listSnapshots: return .images(try await contents())
-        case .probeOSD(let address):
-            return .probe(isOpen: try await onThreadOfItsOwn { try OSDProbe.isOpen(at: address) })
+        case .probeOSDs(let addresses):
+            return .ports(try await onThreadOfItsOwn { try addresses.map(OSDProbe.ports) })
         case .write(let write): try await api.perform(write)
         case .warn(let warning): try await api.perform(warning.write(at: .now))
         case .createCluster: try await api.perform(.create(.secrets, local.newCluster().secret))
@@ -45,8 +45,7 @@ extension CephClient {
         case .markDown(let osds): try await markDown(osds)
         case .holdDown(let osd):
             for verb in ["add-noup", "down"] { try await ceph(["osd", verb, "\(osd)"]) }
-        case .setNoUp(let osd, let isSet):
-            try await ceph(["osd", isSet ? "add-noup" : "rm-noup", "\(osd)"])
+        case .allowBoot(let osd): try await ceph(["osd", "rm-noup", "\(osd)"])
         case .purge(let osd):
             // `osd purge` asks the manager first.
             try await ceph(["osd", "purge-actual", "\(osd)", "--yes-i-really-mean-it"])

@@ -70,6 +70,8 @@ extension CephFiles {
         mon_client_ping_timeout = 3
         mon_client_hunt_interval = 1
         osd_max_markdown_count = 1000
+        # Otherwise an OSD that was down while it ran gets minutes before Ceph marks it down again.
+        mon_osd_adjust_heartbeat_grace = false
         # A CephFS client asks for a new OSD map only when a request is this late, by default after
         # 10 to 15 s. The kernel's mount option for this is osdkeepalive.
         objecter_timeout = 1

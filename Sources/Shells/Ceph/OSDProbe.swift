@@ -1,5 +1,6 @@
 import Base
 import HostSystem
+import ReplicatedStorage
 
 /// Finds out whether this node can connect to another node's OSD.
 enum OSDProbe {
@@ -8,9 +9,9 @@ enum OSDProbe {
     /// Enough for one lost SYN.
     private static let patience: Span = .seconds(2)
 
-    /// False if a port times out, or if all are closed. This blocks.
-    static func isOpen(at address: String) throws -> Bool {
-        guard let peer = IPv4Address(address) else { return true }
+    /// This blocks.
+    static func ports(at address: String) throws -> OSDPorts {
+        guard let peer = IPv4Address(address) else { return .open }
         var open: Int = 0
         for port in CephFiles.monitorPort + 1...CephFiles.lastPort where open < listeners {
             let start: Instant = .now
@@ -18,9 +19,9 @@ enum OSDProbe {
             if socket.connect(to: .init(peer, port: port), by: start + patience) {
                 open += 1
             } else if .now - start > patience / 2 {
-                return false
+                return .timedOut
             }
         }
-        return open > 0
+        return open > 0 ? .open : .closed
     }
 }

@@ -38,7 +38,7 @@ import Testing
                 case .inspectNode: result = .success(.node(local))
                 case .inspectClients: result = .success(.clients(clients))
                 case .listImages: result = .success(.images(pool))
-                case .probeOSD: result = .success(.probe(isOpen: true))
+                case .probeOSDs: result = .success(.ports([.open, .open]))
                 case .inspectCeph:
                     result = ceph.map { .success(.ceph($0)) } ?? .failure(StorageError("timeout"))
                 case .write where isViewStale:

@@ -5,13 +5,14 @@ import Testing
 @Suite struct FlapGuardTests {
     /// What n1, which probes n2, does in a minute. A capital letter is an OSD with `noup`.
     private func actions(
-        _ osds: String, isOpen: (Int64) -> Bool = { _ in false },
+        _ osds: String?, isFlapping: Bool = false,
+        ports: (Int64) -> [OSDPorts] = { _ in [.closed, .open] },
         change: (inout StorageView, inout LocalStorage) -> Void = { _, _ in }
     ) -> Set<String> {
         var core = StorageCore(node: "n1", address: "10.0.0.1")
         var (view, local) = (StorageView(), LocalStorage())
         (view.isCurrent, view.hasLeader, view.alive) = (true, true, ["n0", "n1", "n2"])
-        (view.cluster, view.report) = (.of(3), StorageReport(.of(3), state(osds)))
+        (view.cluster, view.report) = (.of(3), StorageReport(.of(3), osds.map { state($0) }))
         (local.member, local.hasMonitor, local.isInQuorum) = (view.cluster?["n1"], true, true)
         (local.running, local.osdState, local.isConfigured) = ([.osd, .monitor], "active", true)
         change(&view, &local)
@@ -23,56 +24,72 @@ import Testing
                 var out = Outbox<StorageEffect>()
                 core.step(inputs.removeFirst(), at: .zero + .seconds(second), into: &out)
                 for case .perform(let ticket, let action) in out.take() {
-                    var response = StorageResponse.done
+                    var response: StorageResponse? = .done
                     switch action {
                     case .inspectNode: response = .node(local)
-                    case .inspectCeph: response = .ceph(state(osds))
-                    case .probeOSD: response = .probe(isOpen: isOpen(second))
-                    case .setNoUp(let osd, let isSet):
-                        seen.insert("\(isSet ? "hold" : "lift") \(osd)")
-                    case .markDown, .holdDown: seen.insert("down")
+                    case .inspectCeph:
+                        response = osds.map {
+                            .ceph(state($0, bootEpoch: isFlapping ? 5 + second : 5))
+                        }
+                    case .probeOSDs: response = .ports(ports(second))
+                    case .holdDown(let osd): seen.insert("hold \(osd)")
+                    case .allowBoot(let osd): seen.insert("lift \(osd)")
                     case .failMetadataServer(let node): seen.insert("fail \(node)")
-                    case .warn(let warning): seen.insert(warning.reason)
+                    case .warn(let warning): seen.insert("report \(warning.uid)")
                     default: break
                     }
-                    inputs.append(.finished(ticket, .success(response)))
+                    inputs.append(
+                        .finished(
+                            ticket,
+                            response.map { .success($0) } ?? .failure(StorageError("timeout"))))
                 }
             }
         }
         return seen
     }
 
-    @Test func `an unreachable OSD is flagged and reported, and Ceph decides whether it is down`() {
-        #expect(actions("uuu") == ["hold 2", "OSDUnreachable"])
-        #expect(actions("uuD") == ["OSDUnreachable"])
+    @Test func `an unreachable OSD is held down and reported`() {
+        #expect(actions("uuu") == ["hold 2", "report n2"])
+        #expect(actions("uuU") == ["hold 2", "report n2"])
+        #expect(actions("uuD") == ["report n2"])
     }
 
-    @Test func `single failures, a stopped OSD and a dead node are no firewall`() {
-        #expect(actions("uuu", isOpen: { $0 % 20 >= 5 }) == [])
+    @Test func `so is one that flaps too fast to be seen up`() {
+        #expect(actions("uud", isFlapping: true) == ["hold 2", "report n2"])
+    }
+
+    @Test func `lost packets, a stopped OSD and a dead node are no firewall`() {
+        #expect(actions("uuu", ports: { [$0 % 20 < 10 ? .timedOut : .open, .open] }) == [])
         #expect(actions("uud") == [])
         #expect(actions("uuu", change: { view, _ in view.alive = ["n1"] }) == [])
     }
 
+    @Test(arguments: ["uuu", nil])
+    func `a node that reaches nobody holds nobody down, and reports itself`(osds: String?) {
+        #expect(actions(osds, ports: { _ in [.timedOut, .timedOut] }) == ["report n1"])
+    }
+
     @Test func `a copy that is needed is not held down`() {
-        #expect(actions("duu") == ["OSDUnreachable"])
-        #expect(actions("duD") == ["lift 2", "OSDUnreachable"])
+        #expect(actions("duu") == ["report n2"])
+        #expect(actions("duD") == ["lift 2", "report n2"])
     }
 
     @Test func `a flag is lifted once the OSD is reached, whoever set it`() {
-        #expect(actions("uuD", isOpen: { _ in true }) == ["lift 2"])
+        #expect(actions("uuD", ports: { _ in [.open, .open] }) == ["lift 2"])
     }
 
     @Test(arguments: [("dDu", ["lift 1"]), ("uDu", [])] as [(String, Set<String>)])
     func `a node lifts its own flag only if its copy is needed`(osds: String, lifts: Set<String>) {
-        let seen = actions(osds, isOpen: { _ in true }, change: { $1.osdState = "preboot" })
+        let seen = actions(
+            osds, ports: { _ in [.open, .open] }, change: { $1.osdState = "preboot" })
         #expect(seen == lifts)
     }
 
-    @Test func `a standby replaces the metadata server once Ceph has marked the OSD down`() {
+    @Test func `a standby replaces the metadata server beside an OSD that is held down`() {
         func share(_ view: inout StorageView, _: inout LocalStorage) {
             view.cluster?.isSharing = true
         }
         #expect(actions("uuD", change: share).contains("fail n2"))
-        #expect(!actions("uuU", change: share).contains("fail n2"))
+        #expect(!actions("duu", change: share).contains("fail n2"))
     }
 }

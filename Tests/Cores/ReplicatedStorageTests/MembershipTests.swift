@@ -5,12 +5,14 @@ import Testing
 /// - Parameter osds: `u` for each that is up, `d` for each that is down, `o` for up and out.
 ///   `U` and `D` have the flag `noup`.
 func state(
-    _ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2, remapped: JSON = []
+    _ osds: String, isSettled: Bool = true, size: JSON = 3, minSize: JSON = 2, remapped: JSON = [],
+    bootEpoch: Int64 = 5
 ) -> CephState {
     let list = osds.enumerated().map { number, letter -> JSON in
         [
             "osd": .integer(Int64(number)), "uuid": .string("u\(number)"),
-            "up": "dD".contains(letter) ? 0 : 1, "in": letter == "o" ? 0 : 1, "up_from": 5,
+            "up": "dD".contains(letter) ? 0 : 1, "in": letter == "o" ? 0 : 1,
+            "up_from": .integer(bootEpoch),
             "state": "UD".contains(letter) ? ["noup"] : [],
         ]
     }

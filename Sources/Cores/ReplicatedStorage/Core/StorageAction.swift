@@ -20,8 +20,8 @@ package enum StorageAction: Sendable, Equatable {
     case listImages(known: Set<String>)
     /// The pool's contents alone, which needs no API.
     case listSnapshots
-    /// Connects to another node's OSD.
-    case probeOSD(address: String)
+    /// Connects to other nodes' OSDs.
+    case probeOSDs(addresses: [String])
 
     /// A patch is a JSON merge patch. To create what exists, or delete what does not, succeeds.
     case write(ObjectWrite)
@@ -61,8 +61,8 @@ package enum StorageAction: Sendable, Equatable {
     case markDown(osds: [Int64])
     /// Marks it down, and keeps it from starting.
     case holdDown(osd: Int64)
-    /// While it is set, the OSD stays down once it is marked down.
-    case setNoUp(osd: Int64, Bool)
+    /// Undoes ``holdDown(osd:)``.
+    case allowBoot(osd: Int64)
     case purge(osd: Int64)
     case createPool
     case setPool(String, Int, pool: String = "rbd")
@@ -115,7 +115,7 @@ package enum StorageResponse: Sendable {
     case clients(LocalClients)
     case ceph(CephState)
     case images(PoolContents)
-    case probe(isOpen: Bool)
+    case ports([OSDPorts])
 }
 
 package typealias StorageResult = Result<StorageResponse, StorageError>

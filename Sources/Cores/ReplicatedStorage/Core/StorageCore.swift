@@ -130,7 +130,8 @@ package struct StorageCore: Sendable {
             if let next = member.onEnded(result, view, at: now, &out) { runner.start(next, &out) }
             return
         }
-        if task.lane == .flapping, let next = flapping.onEnded(result, view, member.local, at: now)
+        if task.lane == .flapping,
+            let next = flapping.onEnded(task, result, view, member.local, at: now)
         {
             runner.start(next, &out)
         }

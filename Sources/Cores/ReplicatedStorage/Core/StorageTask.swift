@@ -33,7 +33,7 @@ package struct StorageTask: Sendable, Equatable {
 /// A Warning Event.
 package struct StorageWarning: Sendable, Equatable {
     let subject: ObjectKey
-    let uid: String
+    package let uid: String
     package let reason: String
     package var message: String
     private let component: String

@@ -12,7 +12,9 @@ package struct CephState: Sendable {
         let isIn: Bool
         /// It has the flag `noup`: once down, it stays down.
         let isHeld: Bool
-        fileprivate let hasBeenUp: Bool
+        /// The epoch of the map in which it last came up.
+        let bootEpoch: Int64?
+        fileprivate var hasBeenUp: Bool { bootEpoch != 0 }
         /// The placement groups that it holds; nil if it has not said.
         var groups: Set<String>?
     }
@@ -56,7 +58,7 @@ package struct CephState: Sendable {
             OSD(
                 number: $0["osd"]?.integer ?? -1, uuid: $0["uuid"]?.string ?? "",
                 isUp: $0["up"] == 1, isIn: $0["in"] == 1,
-                isHeld: $0["state"].strings.contains("noup"), hasBeenUp: $0["up_from"] != 0)
+                isHeld: $0["state"].strings.contains("noup"), bootEpoch: $0["up_from"]?.integer)
         }
         epoch = map["epoch"]?.integer ?? 0
         let listed: [JSON] = map["pools"]?.array ?? []

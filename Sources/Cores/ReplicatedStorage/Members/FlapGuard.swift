@@ -1,27 +1,43 @@
 import Base
 import Objects
 
-/// Keeps an OSD behind a firewall from flapping. One that reaches its peers, but cannot be reached,
-/// boots again each time they report it, and stalls all volumes until they report it again.
+/// What came of connecting to another node's OSD.
+package enum OSDPorts: Sendable {
+    case open
+    /// The OSD does not run, or a firewall rejects the connection.
+    case closed
+    case timedOut
+}
+
+/// Keeps an OSD behind a firewall down. One that reaches its peers, but cannot be reached, boots
+/// again each time they report it, and stalls all volumes until they report it again.
 ///
-/// Each member probes the next one's OSD, and sets Ceph's flag `noup` on it while that fails.
+/// Each member probes the next one's OSD, and holds it down with Ceph's flag `noup` while that fails.
 ///
 /// Invariants:
-/// 1. It marks no OSD down. A wrong probe costs nothing unless the OSD goes down for another reason.
+/// 1. Only a node that reaches a third member's OSD holds one down: its own firewall may be at fault.
 /// 2. No flag stays while another OSD is down. The OSD's own node sees to that too, since the one
 ///    that set the flag may be cut off.
 struct FlapGuard: Sendable {
+    /// What was seen since the peer's OSD was last reached.
+    private struct Outage: Sendable {
+        /// The newest probe: of the peer, and of the third member.
+        var ports: [OSDPorts] = []
+        var probes: Int = 0
+        /// How often Ceph's map has shown that it runs.
+        var signsOfLife: Int = 0
+        var bootEpoch: Int64?
+    }
+
     private static let periodMin: Span = .seconds(5)
     private static let periodMax: Span = .seconds(30)
-    /// After a power cut, the map lists OSDs as up before they listen.
-    private static let strikesMin: Int = 2
+    /// Packets get lost, and after a power cut the map lists OSDs as up before they listen.
+    private static let strikesMin: Int = 3
 
     private let node: String
     private(set) var due: Instant = .zero
-    private var peer: StorageMember?
-    private var isReachable: Bool = true
-    /// How often the map has listed the peer's OSD as up since it was last reached.
-    private var strikes: Int = 0
+    private var peer: String?
+    private var outage: Outage?
     private var lookingSince: Instant?
 
     init(node: String) { self.node = node }
@@ -30,39 +46,47 @@ struct FlapGuard: Sendable {
     {
         guard due <= now, let cluster = view.cluster, cluster[node] != nil else { return nil }
         due = now + min(Self.periodMax, Self.periodMin + (now - (lookingSince ?? now)) / 8)
-        let others: [StorageMember] = cluster.members.filter {
-            $0.name != node && view.alive.contains($0.name)
-        }
-        let next: StorageMember? = others.first { $0.name > node } ?? others.first
-        if next?.uuid != peer?.uuid { (isReachable, strikes) = (true, 0) }
-        peer = next
-        guard let next else { return look(if: local.isWaitingToBoot, at: now) }
-        return StorageTask(.flapping, [.probeOSD(address: next.address)])
+        let alive: [StorageMember] = cluster.members.filter { view.alive.contains($0.name) }
+        let ring: [StorageMember] =
+            alive.filter { $0.name > node } + alive.filter { $0.name < node }
+        if ring.first?.name != peer { (peer, outage) = (ring.first?.name, nil) }
+        guard peer != nil else { return look(if: local.isWaitingToBoot, at: now) }
+        return StorageTask(.flapping, [.probeOSDs(addresses: ring.prefix(2).map(\.address))])
     }
 
     /// Returns the round's next task.
     mutating func onEnded(
-        _ result: StorageResult, _ view: StorageView, _ local: LocalStorage, at now: Instant
+        _ task: StorageTask, _ result: StorageResult, _ view: StorageView, _ local: LocalStorage,
+        at now: Instant
     ) -> StorageTask? {
         guard let cluster = view.cluster else { return nil }
-        if !view.alive.contains(peer?.name ?? "") { peer = nil }
-        switch try? result.get() {
-        case .probe(let isOpen):
-            let wasReachable: Bool = exchange(&isReachable, with: isOpen)
-            if isOpen { strikes = 0 }
-            let isInDoubt: Bool? = peer.map {
-                !isOpen || !wasReachable || view.report?.listsAsUnreachable($0.name) == true
-            }
-            return look(if: isInDoubt == true || local.isWaitingToBoot, at: now)
-        case .ceph(let state):
-            var actions: [StorageAction] = []
-            if let own = Self.osd(of: node, cluster, state), own.isHeld, !state.canSpare(own) {
-                actions.append(.setNoUp(osd: own.number, false))
-            }
-            if let name = peer?.name { actions += judge(name, cluster, state) }
-            return actions.isEmpty ? nil : StorageTask(.flapping, actions)
-        default: return nil
+        if !view.alive.contains(peer ?? "") { (peer, outage) = (nil, nil) }
+        if case .success(.ports(let ports)) = result {
+            guard let peer else { return nil }
+            let wasReachable: Bool = outage == nil
+            outage = ports.first == .open ? nil : outage ?? Outage()
+            outage?.ports = ports
+            outage?.probes += 1
+            let isInDoubt: Bool =
+                outage != nil || !wasReachable || view.report?.listsAsUnreachable(peer) == true
+            return look(if: isInDoubt || local.isWaitingToBoot, at: now)
         }
+        guard task.actions == [.inspectCeph(.maps)] else { return nil }
+        var actions: [StorageAction] = []
+        var isBlocked: Bool = false
+        if case .success(.ceph(let state)) = result {
+            if let own = Self.osd(of: node, cluster, state), own.isHeld, !state.canSpare(own) {
+                actions.append(.allowBoot(osd: own.number))
+            }
+            if let peer, let osd = Self.osd(of: peer, cluster, state) {
+                isBlocked = observe(osd)
+                actions += steps(for: osd, on: peer, isBlocked: isBlocked, cluster, state)
+            }
+        }
+        if view.hasLeader, let warning = warning(isBlocked: isBlocked) {
+            actions.append(.warn(warning))
+        }
+        return actions.isEmpty ? nil : StorageTask(.flapping, actions)
     }
 
     private mutating func look(if isNeeded: Bool, at now: Instant) -> StorageTask? {
@@ -70,26 +94,41 @@ struct FlapGuard: Sendable {
         return isNeeded ? StorageTask(.flapping, [.inspectCeph(.maps)]) : nil
     }
 
-    private mutating func judge(_ name: String, _ cluster: StorageCluster, _ state: CephState)
-        -> [StorageAction]
-    {
-        guard let osd = Self.osd(of: name, cluster, state) else { return [] }
-        if !isReachable, osd.isUp { strikes += 1 }
-        // One that is merely stopped is down without a flag.
-        let isBlocked: Bool =
-            !isReachable && (osd.isHeld || (osd.isUp && strikes >= Self.strikesMin))
-        let isHeld: Bool = isBlocked && state.canSpare(osd)
-        var actions: [StorageAction] =
-            isHeld == osd.isHeld ? [] : [.setNoUp(osd: osd.number, isHeld)]
-        guard isBlocked else { return actions }
-        // Ceph never fails a metadata server that reaches the monitors.
-        if isHeld, !osd.isUp, cluster.isSharing, cluster.metadataServerCount > 1 {
-            actions.append(.failMetadataServer(node: name))
+    /// Returns whether it runs and cannot be reached. One that flaps fast is seldom seen up.
+    private mutating func observe(_ osd: CephState.OSD) -> Bool {
+        guard var seen = outage else { return false }
+        let isRunning: Bool = osd.isUp || seen.bootEpoch ?? osd.bootEpoch != osd.bootEpoch
+        seen.bootEpoch = osd.bootEpoch
+        if isRunning { seen.signsOfLife += 1 }
+        outage = seen
+        return osd.isHeld || (isRunning && seen.signsOfLife >= Self.strikesMin)
+    }
+
+    private func steps(
+        for osd: CephState.OSD, on peer: String, isBlocked: Bool, _ cluster: StorageCluster,
+        _ state: CephState
+    ) -> [StorageAction] {
+        guard isBlocked, state.canSpare(osd) else {
+            return osd.isHeld ? [.allowBoot(osd: osd.number)] : []
         }
-        let warning: StorageWarning = StorageWarning(
-            subject: ObjectKey(.nodes, name: name), uid: name, reason: "OSDUnreachable",
-            message: "\(node) cannot connect to the OSD on \(name); \(StorageReport.openPorts)")
-        return actions + [.warn(warning)]
+        guard outage?.ports.last == .open else { return [] }
+        // Ceph never fails a metadata server that reaches the monitors.
+        let hasStandby: Bool = cluster.isSharing && cluster.metadataServerCount > 1
+        return (osd.isUp || !osd.isHeld ? [.holdDown(osd: osd.number)] : [])
+            + (hasStandby ? [.failMetadataServer(node: peer)] : [])
+    }
+
+    /// Timeouts need no word from Ceph, whose monitors may be behind the firewall too.
+    private func warning(isBlocked: Bool) -> StorageWarning? {
+        guard let peer, let outage,
+            isBlocked || (outage.ports.first == .timedOut && outage.probes >= Self.strikesMin)
+        else { return nil }
+        let isCutOff: Bool = outage.ports == [.timedOut, .timedOut]
+        let subject: String = isCutOff ? node : peer
+        let target: String = isCutOff ? "the OSDs of other nodes" : "the OSD on \(peer)"
+        return StorageWarning(
+            subject: ObjectKey(.nodes, name: subject), uid: subject, reason: "OSDUnreachable",
+            message: "\(node) cannot connect to \(target); \(StorageReport.openPorts)")
     }
 
     /// A removal sets the flag too.

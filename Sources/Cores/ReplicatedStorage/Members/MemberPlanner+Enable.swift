@@ -26,9 +26,7 @@ extension MemberPlanner {
                 "Joining the storage cluster.",
                 (isFounding ? [.createPool] : []) + [.write(cluster.write([member]))])
         }
-        guard state.quorum.contains(member.name) else {
-            throw .wait("waiting for the monitor to join; see /var/log/podmesh-ceph-mon.log")
-        }
+        guard state.quorum.contains(member.name) else { throw .wait(Self.joining) }
         let writes: [ObjectWrite] =
             StorageCluster.classObjects(named: StorageCluster.className)
             + (asDefault ? defaultWrites : [])

@@ -11,9 +11,12 @@ import Objects
 ///    restored snapshot may have forgotten members, so the Secret's silence proves nothing.
 struct MemberPlanner: Sendable {
     static let noQuorum: String =
-        "Ceph's monitors have no quorum; start the storage nodes. If most are lost for good, run "
-        + "\"podmesh storage recover\" on one that is left, or if all their disks are lost, "
-        + "\"podmesh storage recover --start-over\""
+        "Ceph's monitors have no quorum; start the storage nodes, and allow TCP ports 3310 to 3326 "
+        + "between them. If most are lost for good, run \"podmesh storage recover\" on one that is "
+        + "left, or if all their disks are lost, \"podmesh storage recover --start-over\""
+    static let joining: String =
+        "waiting for the monitor to join; allow TCP port 3310 between the storage nodes, and see "
+        + "/var/log/podmesh-ceph-mon.log"
     static let dropped: String =
         "this node's earlier storage was lost or removed; run \"podmesh storage disable\" first"
     static let foreign: String =
@@ -223,7 +226,8 @@ struct MemberPlanner: Sendable {
         }
         guard state != "waiting_for_healthy" else {
             let message: String =
-                "the OSD on \(node) cannot reach the other OSDs; \(StorageReport.openPorts)"
+                "the OSD on \(node) cannot reach the other OSDs; \(StorageReport.openPorts), "
+                + "and read /var/log/podmesh-ceph-osd.log"
             throw .run(message, [warning("OSDUnreachable", message)])
         }
         let message: String =
@@ -267,7 +271,7 @@ struct MemberPlanner: Sendable {
                 && state.quorum.contains { own[$0] == state.monitors[$0] }
             : own[name] == address && (own == state.monitors || !isMonitorLate)
         guard !isUsable else {
-            throw .wait("waiting for the monitor to join; see /var/log/podmesh-ceph-mon.log")
+            throw .wait(Self.joining)
         }
         throw .run(
             "Replacing the monitor.", [.removeMonitor(name), .stop(.monitor), .discardMonitor])

@@ -32,6 +32,13 @@ extension StorageWorld {
         return ceph.monitors.quorum.contains { named.contains(ceph.monitors.running[$0] ?? "") }
     }
 
+    private func ports(at address: String) -> OSDPorts {
+        guard let node = nodes.first(where: { $0.address == address }), node.core != nil,
+            node.firewalledUntil <= now
+        else { return .timedOut }
+        return node.osdAddress == address ? .open : .closed
+    }
+
     /// What a power cut leaves of an action that was under way.
     mutating func interrupt(_ action: StorageAction, on index: Int) {
         let isServed: Bool = reachesCeph(index) && ceph.serves
@@ -53,9 +60,7 @@ extension StorageWorld {
         switch action {
         case .inspectNode: return .node(local(index))
         case .inspectClients: return .clients(clients(index))
-        case .probeOSD(let address):
-            return .probe(
-                isOpen: nodes.contains { $0.osdAddress == address && $0.firewalledUntil <= now })
+        case .probeOSDs(let addresses): return .ports(addresses.map(ports))
         case .write(let change): try write(change, from: index)
         case .warn(let warning): try write(warning.write(at: WallTime(seconds: 0)), from: index)
         case .createCluster: try write(founding(on: index), from: index)
@@ -67,7 +72,7 @@ extension StorageWorld {
             try requireCeph(index)
             return .ceph(ceph.state(depth))
         case .createMonitor, .removeMonitor, .registerOSD, .markIn, .markOut, .markDown, .holdDown,
-            .setNoUp, .purge, .createPool, .setPool, .requireRelease, .trimMaps, .blocklist,
+            .allowBoot, .purge, .createPool, .setPool, .requireRelease, .trimMaps, .blocklist,
             .unblocklist:
             try requireCeph(index)
             try changeMaps(action, on: index)
@@ -189,7 +194,7 @@ extension StorageWorld {
         case .holdDown(let osd):
             ceph.osds[osd]?.isUp = false
             ceph.osds[osd]?.isHeld = true
-        case .setNoUp(let osd, let isSet): ceph.osds[osd]?.isHeld = isSet
+        case .allowBoot(let osd): ceph.osds[osd]?.isHeld = false
         case .purge(let number):
             guard ceph.osds[number]?.isUp != true else { throw StorageError("the OSD is up") }
             guard let osd = ceph.osds.removeValue(forKey: number) else { return }

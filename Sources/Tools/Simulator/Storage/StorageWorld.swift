@@ -177,7 +177,7 @@ struct StorageWorld {
                 try perform(action, on: index)
             }
             switch action {
-            case .inspectNode, .inspectClients, .inspectCeph, .listImages, .probeOSD: break
+            case .inspectNode, .inspectClients, .inspectCeph, .listImages, .probeOSDs: break
             default:
                 log("\(nodes[index].name) \(Self.text(action)): \(result)")
                 checkInvariants()
