@@ -3,9 +3,9 @@ import ReplicatedStorage
 import Testing
 
 @Suite struct FlapGuardTests {
-    /// What n1, which probes n2, does in a minute. A capital letter is an OSD with `noup`.
+    /// What n1 does, which probes n2. Without `osds`, a look at Ceph hangs.
     private func actions(
-        _ osds: String?, isFlapping: Bool = false,
+        _ osds: String?, isFlapping: Bool = false, seconds: Int64 = 60,
         ports: (Int64) -> [OSDPorts] = { _ in [.closed, .open] },
         change: (inout StorageView, inout LocalStorage) -> Void = { _, _ in }
     ) -> Set<String> {
@@ -18,19 +18,18 @@ import Testing
         change(&view, &local)
         local.cluster = view.cluster
         var seen: Set<String> = []
-        for second in Int64(0)..<60 {
+        for second in 0..<seconds {
             var inputs: [StorageInput] = [.view(view)]
             while !inputs.isEmpty {
                 var out = Outbox<StorageEffect>()
                 core.step(inputs.removeFirst(), at: .zero + .seconds(second), into: &out)
                 for case .perform(let ticket, let action) in out.take() {
-                    var response: StorageResponse? = .done
+                    var response = StorageResponse.done
                     switch action {
                     case .inspectNode: response = .node(local)
                     case .inspectCeph:
-                        response = osds.map {
-                            .ceph(state($0, bootEpoch: isFlapping ? 5 + second : 5))
-                        }
+                        guard let osds else { continue }
+                        response = .ceph(state(osds, bootEpoch: isFlapping ? 5 + second : 5))
                     case .probeOSDs: response = .ports(ports(second))
                     case .holdDown(let osd): seen.insert("hold \(osd)")
                     case .allowBoot(let osd): seen.insert("lift \(osd)")
@@ -38,10 +37,7 @@ import Testing
                     case .warn(let warning): seen.insert("report \(warning.uid)")
                     default: break
                     }
-                    inputs.append(
-                        .finished(
-                            ticket,
-                            response.map { .success($0) } ?? .failure(StorageError("timeout"))))
+                    inputs.append(.finished(ticket, .success(response)))
                 }
             }
         }
@@ -56,6 +52,14 @@ import Testing
 
     @Test func `so is one that flaps too fast to be seen up`() {
         #expect(actions("uud", isFlapping: true) == ["hold 2", "report n2"])
+    }
+
+    @Test func `a new outage is probed fast, however long the last one took`() {
+        let seen = actions(
+            "uuu", seconds: 390,
+            ports: { $0 < 300 ? [.closed, .closed] : [$0 < 335 ? .open : .closed, .open] },
+            change: { view, _ in view.report = StorageReport(.of(3), state("uuD")) })
+        #expect(seen.contains("hold 2"))
     }
 
     @Test func `lost packets, a stopped OSD and a dead node are no firewall`() {

@@ -27,6 +27,8 @@ struct FlapGuard: Sendable {
         /// How often Ceph's map has shown that it runs.
         var signsOfLife: Int = 0
         var bootEpoch: Int64?
+
+        var isCutOff: Bool { ports == [.timedOut, .timedOut] }
     }
 
     private static let periodMin: Span = .seconds(5)
@@ -62,14 +64,7 @@ struct FlapGuard: Sendable {
         guard let cluster = view.cluster else { return nil }
         if !view.alive.contains(peer ?? "") { (peer, outage) = (nil, nil) }
         if case .success(.ports(let ports)) = result {
-            guard let peer else { return nil }
-            let wasReachable: Bool = outage == nil
-            outage = ports.first == .open ? nil : outage ?? Outage()
-            outage?.ports = ports
-            outage?.probes += 1
-            let isInDoubt: Bool =
-                outage != nil || !wasReachable || view.report?.listsAsUnreachable(peer) == true
-            return look(if: isInDoubt || local.isWaitingToBoot, at: now)
+            return onProbed(ports, view, local, at: now)
         }
         guard task.actions == [.inspectCeph(.maps)] else { return nil }
         var actions: [StorageAction] = []
@@ -83,10 +78,28 @@ struct FlapGuard: Sendable {
                 actions += steps(for: osd, on: peer, isBlocked: isBlocked, cluster, state)
             }
         }
-        if view.hasLeader, let warning = warning(isBlocked: isBlocked) {
-            actions.append(.warn(warning))
-        }
-        return actions.isEmpty ? nil : StorageTask(.flapping, actions)
+        return Self.task(actions + warnings(view, isBlocked: isBlocked))
+    }
+
+    private mutating func onProbed(
+        _ ports: [OSDPorts], _ view: StorageView, _ local: LocalStorage, at now: Instant
+    ) -> StorageTask? {
+        guard let peer else { return nil }
+        let hasChanged: Bool = (outage == nil) != (ports.first == .open)
+        outage = ports.first == .open ? nil : outage ?? Outage()
+        outage?.ports = ports
+        outage?.probes += 1
+        if hasChanged { (lookingSince, due) = (nil, min(due, now + Self.periodMin)) }
+        let isInDoubt: Bool =
+            outage != nil || hasChanged || view.report?.listsAsUnreachable(peer) == true
+        let next: StorageTask? = look(if: isInDoubt || local.isWaitingToBoot, at: now)
+        // A node that reaches no OSD would probably wait for the monitors in vain.
+        guard outage?.isCutOff == true, !local.isWaitingToBoot else { return next }
+        return Self.task(warnings(view, isBlocked: false))
+    }
+
+    private static func task(_ actions: [StorageAction]) -> StorageTask? {
+        actions.isEmpty ? nil : StorageTask(.flapping, actions)
     }
 
     private mutating func look(if isNeeded: Bool, at now: Instant) -> StorageTask? {
@@ -119,16 +132,16 @@ struct FlapGuard: Sendable {
     }
 
     /// Timeouts need no word from Ceph, whose monitors may be behind the firewall too.
-    private func warning(isBlocked: Bool) -> StorageWarning? {
-        guard let peer, let outage,
+    private func warnings(_ view: StorageView, isBlocked: Bool) -> [StorageAction] {
+        guard view.hasLeader, let peer, let outage,
             isBlocked || (outage.ports.first == .timedOut && outage.probes >= Self.strikesMin)
-        else { return nil }
-        let isCutOff: Bool = outage.ports == [.timedOut, .timedOut]
-        let subject: String = isCutOff ? node : peer
-        let target: String = isCutOff ? "the OSDs of other nodes" : "the OSD on \(peer)"
-        return StorageWarning(
+        else { return [] }
+        let subject: String = outage.isCutOff ? node : peer
+        let target: String = outage.isCutOff ? "the OSDs of other nodes" : "the OSD on \(peer)"
+        let warning: StorageWarning = StorageWarning(
             subject: ObjectKey(.nodes, name: subject), uid: subject, reason: "OSDUnreachable",
             message: "\(node) cannot connect to \(target); \(StorageReport.openPorts)")
+        return [.warn(warning)]
     }
 
     /// A removal sets the flag too.
