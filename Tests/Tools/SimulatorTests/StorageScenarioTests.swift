@@ -27,6 +27,11 @@ import Testing
         #expect(simulation.blockOSD() == nil)
     }
 
+    @Test func `a node that has missed a new start joins with the new keys`() {
+        var simulation = StorageSimulation(seed: 1_799_075_176)
+        #expect(simulation.run() == nil)
+    }
+
     @Test func `an event's commands wait for the end of a partition`() {
         var simulation = StorageSimulation(seed: 1_798_662_757)
         #expect(simulation.run() == nil)

@@ -24,12 +24,15 @@ extension StorageWorld {
         return local
     }
 
-    /// Whether the node's configuration names a monitor of the quorum.
+    /// Whether the node's configuration names a monitor of the quorum, and has that cluster's keys.
     func reachesCeph(_ index: Int) -> Bool {
         guard let cluster = nodes[index].cluster else { return false }
         let named: [String] = cluster.monitorAddresses(
             on: nodes[index].name, at: nodes[index].configuredAddress ?? "")
-        return ceph.monitors.quorum.contains { named.contains(ceph.monitors.running[$0] ?? "") }
+        return ceph.monitors.quorum.contains { name in
+            named.contains(ceph.monitors.running[name] ?? "")
+                && nodes.first { $0.name == name }?.cluster?.fsid == cluster.fsid
+        }
     }
 
     private func ports(at address: String) -> OSDPorts {
