@@ -118,7 +118,12 @@ struct DetectionChecker {
         let known = observer.core.map {
             var configuration = $0.gossip.configuration
             configuration.suspicionMin = configuration.suspicionMin * stretch
-            return Self.bound(configuration, members: $0.gossip.liveCount, health: worst)
+            // Without a server, nobody tells a worker. Its own round takes twice as long, since
+            // every second probe goes to its successor.
+            let live: Int = $0.gossip.liveCount
+            let ringTurns: Int = $0.gossip.local.isWorker && live > 3 ? live - 2 : 0
+            return Self.bound(configuration, members: live, health: worst)
+                + configuration.probeInterval * Int64(ringTurns * (worst + 1))
         }
         guard let bound = known, now - start > bound + Self.margin else { return nil }
         return "\(observer.name) still believes \(other.name) to be alive, which has not run for "
