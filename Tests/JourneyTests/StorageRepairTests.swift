@@ -81,7 +81,8 @@ extension JourneyTests {
             try await run(
                 """
                 nft 'table inet oops { chain in { type filter hook input priority -10;
-                    ct state established,related accept; iifname != lo tcp dport 3311-3326 drop; }; }'
+                    ct state established,related accept
+                    iifname != lo tcp dport 3311-3326 drop; }; }'
                 """, on: 3)
             try await waitUntil("\(ceph) osd tree | grep -w down")
             try await database.move(to: "machine-1")

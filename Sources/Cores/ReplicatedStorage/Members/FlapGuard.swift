@@ -12,10 +12,10 @@ package enum OSDPorts: Sendable {
 /// Keeps an OSD behind a firewall down. One that reaches its peers, but cannot be reached, boots
 /// again each time they report it, and stalls all volumes until they report it again.
 ///
-/// Each member probes the next one's OSD, and holds it down with Ceph's flag `noup` while that fails.
+/// Each member probes the next one's OSD, and holds it down with the flag `noup` while that fails.
 ///
 /// Invariants:
-/// 1. Only a node that reaches a third member's OSD holds one down: its own firewall may be at fault.
+/// 1. Only a node that reaches a third member's OSD holds one down: the fault may be its own.
 /// 2. No flag stays while another OSD is down. The OSD's own node sees to that too, since the one
 ///    that set the flag may be cut off.
 struct FlapGuard: Sendable {
