@@ -146,7 +146,7 @@ package struct CephState: Sendable {
         }
     }
 
-    /// Whether volumes serve without it.
+    /// Whether enough others are up. They may still be rebuilding their copies.
     func canSpare(_ osd: OSD) -> Bool {
         let others: [OSD] = osds.filter { $0.number != osd.number && $0.hasBeenUp }
         return others.count >= 2 && others.allSatisfy(\.isUp)
