@@ -69,17 +69,17 @@ package struct StorageReport: Sendable, Equatable {
                 return "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
                     + "shows how far that has come"
             }
+            let ifLost: String = "or run \"podmesh storage disable \(name)\" if it is lost for good"
             if osd?.isHeld == true {
-                return "\(blockage(on: name)) check that the node is on, and \(openPorts)"
+                return "\(blockage(on: name)) check that the node is on and \(openPorts), \(ifLost)"
             }
             if osd?.isUp == true, !state.quorum.contains(name) {
                 return "the monitor on \(name) has not joined yet; if that lasts, check that the "
                     + "node is on, allow TCP port 3310, and read its /var/log/podmesh-ceph-mon.log"
             }
             guard osd?.isUp == true else {
-                return "\(outage(on: name)) start it and read its "
-                    + "/var/log/podmesh-ceph-*.log, or run \"podmesh storage disable \(name)\" if "
-                    + "it is lost for good"
+                return "\(outage(on: name)) start it and read its /var/log/podmesh-ceph-*.log, "
+                    + ifLost
             }
             return osd?.isIn == true
                 ? nil

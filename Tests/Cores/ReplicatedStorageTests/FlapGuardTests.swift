@@ -1,11 +1,12 @@
 import Base
+import JSON
 import ReplicatedStorage
 import Testing
 
 @Suite struct FlapGuardTests {
     /// What n1 does, which probes n2. Without `osds`, a look at Ceph hangs.
     private func actions(
-        _ osds: String?, isFlapping: Bool = false, seconds: Int64 = 60,
+        _ osds: String?, isFlapping: Bool = false, isRebuilding: Bool = false, seconds: Int64 = 60,
         ports: (Int64) -> [OSDPorts] = { _ in [.closed, .open] },
         change: (inout StorageView, inout LocalStorage) -> Void = { _, _ in }
     ) -> Set<String> {
@@ -29,10 +30,13 @@ import Testing
                     case .inspectNode: response = .node(local)
                     case .inspectCeph:
                         guard let osds else { continue }
-                        response = .ceph(state(osds, bootEpoch: isFlapping ? 5 + second : 5))
+                        response = .ceph(
+                            state(
+                                osds, remapped: isRebuilding ? [["pgid": "1.0"]] : [],
+                                bootEpoch: isFlapping ? 5 + second : 5))
                     case .probeOSDs: response = .ports(ports(second))
                     case .holdDown(let osd): seen.insert("hold \(osd)")
-                    case .allowBoot(let osd): seen.insert("lift \(osd)")
+                    case .allowBoot(let osd), .markIn(let osd): seen.insert("lift \(osd)")
                     case .failMetadataServer(let node): seen.insert("fail \(node)")
                     case .warn(let warning): seen.insert("report \(warning.uid)")
                     default: break
@@ -76,6 +80,24 @@ import Testing
     @Test func `a copy that is needed is not held down`() {
         #expect(actions("duu") == ["report n2"])
         #expect(actions("duD") == ["lift 2", "report n2"])
+    }
+
+    @Test func `during a rebuild, only an OSD that flaps is held down`() {
+        #expect(actions("uuu", isRebuilding: true) == ["report n2"])
+        #expect(actions("uuu", isFlapping: true, isRebuilding: true) == ["hold 2", "report n2"])
+        #expect(actions("uuD", isRebuilding: true) == ["report n2"])
+    }
+
+    @Test func `enabling storage again does not lift the node's flag`() {
+        let seen = actions(
+            "uDu", ports: { _ in [.open, .open] },
+            change: { $1.goal = .store(OSDDisk(bytes: 11 << 30), uuid: "u1", asDefault: false) })
+        #expect(seen == [])
+    }
+
+    @Test func `the report says how to remove a held node that is lost`() {
+        let problems = StorageReport(.of(3), state("uuD")).problems
+        #expect(problems.contains { $0.contains("3326") && $0.contains("storage disable n2") })
     }
 
     @Test func `a flag is lifted once the OSD is reached, whoever set it`() {

@@ -46,7 +46,8 @@ package struct CephState: Sendable {
     private(set) var checks: [String: String] = [:]
     /// Ceph's message about a CephFS client that keeps others waiting. It names the host.
     private(set) var blockingClient: String?
-    private let isRemapping: Bool
+    /// Whether a copy is being rebuilt or moved.
+    let isRemapping: Bool
     private let groupCount: Int
     private var unsettledGroups: Int
     /// Nil while the pool does not respond.
@@ -146,7 +147,7 @@ package struct CephState: Sendable {
         }
     }
 
-    /// Whether enough others are up. They may still be rebuilding their copies.
+    /// Whether enough others are up.
     func canSpare(_ osd: OSD) -> Bool {
         let others: [OSD] = osds.filter { $0.number != osd.number && $0.hasBeenUp }
         return others.count >= 2 && others.allSatisfy(\.isUp)

@@ -18,6 +18,7 @@ package enum OSDPorts: Sendable {
 /// 1. Only a node that reaches a third member's OSD holds one down: the fault may be its own.
 /// 2. No flag stays while another OSD is down. The OSD's own node sees to that too, since the one
 ///    that set the flag may be cut off.
+/// 3. During a rebuild, an OSD that still serves over old connections stays up: its copies count.
 struct FlapGuard: Sendable {
     /// What was seen since the peer's OSD was last reached.
     private struct Outage: Sendable {
@@ -27,6 +28,8 @@ struct FlapGuard: Sendable {
         /// How often Ceph's map has shown that it runs.
         var signsOfLife: Int = 0
         var bootEpoch: Int64?
+        /// Whether it has been down, which ended its connections.
+        var hasBeenDown: Bool = false
 
         var isCutOff: Bool { ports == [.timedOut, .timedOut] }
     }
@@ -110,8 +113,10 @@ struct FlapGuard: Sendable {
     /// Returns whether it runs and cannot be reached. One that flaps fast is seldom seen up.
     private mutating func observe(_ osd: CephState.OSD) -> Bool {
         guard var seen = outage else { return false }
-        let isRunning: Bool = osd.isUp || seen.bootEpoch ?? osd.bootEpoch != osd.bootEpoch
+        let hasBooted: Bool = seen.bootEpoch ?? osd.bootEpoch != osd.bootEpoch
+        let isRunning: Bool = osd.isUp || hasBooted
         seen.bootEpoch = osd.bootEpoch
+        if hasBooted || !osd.isUp { seen.hasBeenDown = true }
         if isRunning { seen.signsOfLife += 1 }
         outage = seen
         return osd.isHeld || (isRunning && seen.signsOfLife >= Self.strikesMin)
@@ -124,7 +129,8 @@ struct FlapGuard: Sendable {
         guard isBlocked, state.canSpare(osd) else {
             return osd.isHeld ? [.allowBoot(osd: osd.number)] : []
         }
-        guard outage?.ports.last == .open else { return [] }
+        guard let outage, outage.ports.last == .open, outage.hasBeenDown || !state.isRemapping
+        else { return [] }
         // Ceph never fails a metadata server that reaches the monitors.
         let hasStandby: Bool = cluster.isSharing && cluster.metadataServerCount > 1
         return (osd.isUp || !osd.isHeld ? [.holdDown(osd: osd.number)] : [])

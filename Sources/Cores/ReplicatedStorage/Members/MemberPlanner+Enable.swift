@@ -79,8 +79,9 @@ extension MemberPlanner {
             throw .run("Recording the device's name.", [.provideDisk(disk), .saveMember(member)])
         }
         // An interrupted removal may have marked it out.
-        guard osd.isIn, !osd.isHeld else {
-            throw .run("Admitting the OSD.", [.markIn(osd: osd.number)])
+        guard osd.isIn else { throw .run("Admitting the OSD.", [.markIn(osd: osd.number)]) }
+        guard !osd.isHeld else {
+            throw .wait("waiting until other nodes reach the OSD; \(StorageReport.openPorts)")
         }
         guard osd.isUp, local.running.contains(.osd) else {
             throw .wait("waiting for the OSD to start; see /var/log/podmesh-ceph-osd.log")

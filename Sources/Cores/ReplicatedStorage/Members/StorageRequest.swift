@@ -72,8 +72,8 @@ package struct StorageRequest: Sendable {
             }
             guard let state else {
                 throw StorageError(
-                    "cannot reach Ceph; open TCP ports 3310 to 3326 between the nodes, and check "
-                        + "their clocks. Otherwise " + MemberPlanner.noQuorum)
+                    "cannot reach Ceph; check that the nodes' clocks agree. Otherwise "
+                        + MemberPlanner.noQuorum)
             }
             guard state.pool?.volumeBytes ?? 0 <= larger.capacityBytes else {
                 throw StorageError("the volumes would not fit; give this node the others' size")
