@@ -101,6 +101,9 @@ extension CephFiles {
         debug_mds = 1/1
         debug_client = 0/0
         mds_max_caps_per_client = 4096
+        # Caps are recalled every second, which restarts this delay for all changed files. With any
+        # delay, ceph-fuse keeps them, and it and the metadata server grow without limit.
+        client_caps_release_delay = 0
         client_acl_type = posix_acl
         client_cache_size = 2048
         client_oc_size = 33554432

@@ -508,6 +508,24 @@ def all_disks_are_lost():
 
 
 @check
+def a_writer_of_many_files_frees_the_metadata_servers_cache():
+    def caps():
+        sessions = json.loads(on(FIRST, f"sleep 1; ceph {CONF} tell mds.shared:0 session ls"))
+        return max(one["num_caps"] for one in sessions)
+
+    root = on(FIRST, "pgrep --oldest --uid 1001").strip()
+    # Open files exceed mds_max_caps_per_client on a host of any speed.
+    code = f"""import os
+os.mkdir("/proc/{root}/root/data/many")
+names = [f"/proc/{root}/root/data/many/{{number}}" for number in range(6000)]
+for file in [os.open(name, os.O_CREAT | os.O_WRONLY) for name in names]:
+    os.write(file, b"1")"""
+    on(FIRST, f"prlimit --nofile=8192 python3 -c '{code}'")
+    soon("the client releases its caps", lambda: caps() <= 4096)
+    equal(inside(FIRST, "cat /data/many/* | wc -c"), "6000\n")
+
+
+@check
 def the_last_volume_takes_the_metadata_server_along():
     expect("last copy" in on(FIRST, "! podmesh storage disable --force 2>&1"))
     volume = handle("files")
