@@ -72,8 +72,9 @@ extension Cluster {
 
     /// A new node is Ready before it is promoted.
     func waitForVoters() async throws {
-        try await eventually("all nodes vote") {
-            try await !shell("machine-2", "podmesh members").output.contains("learner")
+        try await eventually("three nodes vote") {
+            try await shell("machine-2", "podmesh members").lines
+                .count { $0.contains(" voter ") || $0.contains(" leader ") } >= 3
         }
     }
 
