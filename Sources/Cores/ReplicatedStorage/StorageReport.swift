@@ -39,7 +39,8 @@ package struct StorageReport: Sendable, Equatable {
         _ objects: StorageObjects = StorageObjects(), expected: Set<String> = []
     ) {
         capacityBytes = cluster.capacityBytes
-        let allocated: Int64? = state?.pool?.allocations(objects).values.reduce(0, +)
+        let allocated: Int64? = (state?.pool?.allocations(objects))
+            .map(SharedVolumes.footprint(of:))
         freeBytes = max(0, capacityBytes - (allocated ?? capacityBytes))
         problems = state.map { Self.problems(of: cluster, $0) } ?? [MemberPlanner.noQuorum]
         problems += cluster.members.compactMap(\.diskProblem)

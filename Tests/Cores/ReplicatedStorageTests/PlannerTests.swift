@@ -116,6 +116,22 @@ extension PoolContents {
         #expect(plan([:], reserved: ["pvc-b": 1 << 30]) == ["ProvisioningFailed"])
     }
 
+    @Test mutating func `a shared volume takes a quarter more than its size`() {
+        claim("a", "3584Mi")
+        #expect(plan(["cephfs-b": 4 << 30]).contains("ProvisioningFailed"))
+        #expect(plan(["cephfs-b": 3 << 30]).contains("create pvc-a"))
+        #expect(plan([:], reserved: ["cephfs-b": 4 << 30]).contains("ProvisioningFailed"))
+        objects.claims = []
+        claim("b", "7Gi", mode: "ReadWriteMany")
+        #expect(plan([:]) == ["ProvisioningFailed"])
+        objects.claims = []
+        objects.volumes[0].json["spec"]?["csi"]?["volumeHandle"] = "cephfs-b"
+        claim("bound", "7Gi", mode: "ReadWriteMany")
+        #expect(plan(["cephfs-b": 1 << 30]).contains("VolumeResizeFailed"))
+        objects.claims[0].json["spec"]?["resources"] = ["requests": ["storage": "6Gi"]]
+        #expect(plan(["cephfs-b": 5 << 30]).contains("grow cephfs-b"))
+    }
+
     @Test mutating func `a lost image is reported, and replaced only for an import`() {
         claim("bound", "1Gi")
         objects.attachments = [attachment(on: "n0", client: "pod")]

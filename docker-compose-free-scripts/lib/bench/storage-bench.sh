@@ -5,7 +5,7 @@ is_replicated() { in_machine machine-1 podmesh storage status | grep --quiet 'is
 
 enable_storage() {
     install_anew >/dev/null
-    for name in $(machines); do in_machine "$name" podmesh storage enable --size 3Gi; done
+    for name in $(machines); do in_machine "$name" podmesh storage enable --size 4Gi; done
     await "three copies" is_replicated
 }
 

@@ -50,7 +50,7 @@ package struct PoolContents: Sendable {
 
     package var volumes: Set<String> { broken.union(sizes.keys) }
     package var temporaryImages: [String] { leftovers.keys.filter { !$0.containsBytes("@") } }
-    var volumeBytes: Int64 { sizes.values.reduce(0, +) }
+    var volumeBytes: Int64 { SharedVolumes.footprint(of: sizes) }
 
     /// What is promised to each volume and snapshot. A draft counts for the volume that it becomes.
     func allocations(_ objects: StorageObjects) -> [String: Int64] {

@@ -30,6 +30,16 @@ package enum SharedVolumes {
     /// A file takes space that the quota of bytes does not count. The ratio is ext4's.
     package static func filesMax(bytes: Int64) -> Int64 { max(4_096, bytes >> 14) }
 
+    /// What a volume of this size counts against the capacity. Each file of a shared one wastes up
+    /// to a block of 4 KiB. Its metadata, about 2.5 KiB, fits in what the capacity leaves unused.
+    static func footprint(of image: String, bytes: Int64) -> Int64 {
+        isShared(image) ? bytes + bytes / 4 : bytes
+    }
+
+    static func footprint(of sizes: [String: Int64]) -> Int64 {
+        sizes.reduce(0) { $0 + footprint(of: $1.key, bytes: $1.value) }
+    }
+
     /// Creates the directory of a shared volume, or raises its quota.
     static func provision(_ image: String, bytes: Int64) -> [StorageAction] {
         isShared(image) ? [.provideDirectory(image, bytes: bytes)] : []

@@ -58,11 +58,14 @@ package struct VolumePlanner {
 
     /// Returns why the image cannot have this size, or counts it.
     private mutating func allocate(_ image: String, bytes: Int64) -> String? {
-        let more: Int64 = bytes - (allocations[image] ?? 0)
-        let free: Int64 = max(0, cluster.capacityBytes - allocations.values.reduce(0, +))
+        let growth: Int64 = bytes - (allocations[image] ?? 0)
+        let more: Int64 = SharedVolumes.footprint(of: image, bytes: growth)
+        let free: Int64 = max(0, cluster.capacityBytes - SharedVolumes.footprint(of: allocations))
         guard more <= free else {
-            return "it needs \(sizeText(more)) of replicated storage, and \(sizeText(free)) are "
-                + "free; run \"podmesh storage enable\" with a larger size on each storage node"
+            let overhead: String = more > growth ? " (ReadWriteMany takes 25% extra)" : ""
+            return "it needs \(sizeText(more)) of replicated storage\(overhead), and "
+                + "\(sizeText(free)) are free; run \"podmesh storage enable\" with a larger size "
+                + "on each storage node"
         }
         allocations[image] = max(bytes, allocations[image] ?? 0)
         return nil

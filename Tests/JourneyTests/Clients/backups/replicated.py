@@ -218,11 +218,11 @@ def interrupt_export(claim, signal):
     """)
 
 
-def rewrite_during_export(mode):
+def rewrite_during_export(mode, mebibytes):
     """Twice the volume is more than the OSD has."""
-    create_claim("large", "1570Mi", mode)
+    create_claim("large", f"{mebibytes + 90}Mi", mode)
     start("large")
-    write = "dd if=/dev/urandom of=file bs=1M count=1480 conv=notrunc,fsync"
+    write = f"dd if=/dev/urandom of=file bs=1M count={mebibytes} conv=notrunc,fsync"
     inside("large", write)
     kubectl("delete", "events", "--all")
     interrupt_export("large", "STOP")
@@ -238,13 +238,14 @@ def rewrite_during_export(mode):
 
 @check
 def image_snapshot_is_dropped():
-    rewrite_during_export("ReadWriteOnce")
+    rewrite_during_export("ReadWriteOnce", 1465)
     remove("large")
 
 
 @check
 def directory_snapshot_is_dropped():
-    rewrite_during_export("ReadWriteMany")
+    shell(f"{ENABLE} --size 4608Mi")
+    rewrite_during_export("ReadWriteMany", 2135)
     equal(inside("large", "ls .snap"), "")
 
 
