@@ -118,8 +118,11 @@ package struct RBDDriver: BuiltInDriver {
         var figures: MachineStatistics.FileSystem = MachineStatistics.FileSystem()
         figures.capacityBytes = DiskUsage.bytes(of: numbers[1], each: numbers[0])
         figures.availableBytes = DiskUsage.bytes(of: numbers[2], each: numbers[0])
-        // CephFS has no limit of inodes.
-        (figures.inodes, figures.inodesFree) = (Int64(clamping: numbers[3]), .max)
+        // ceph-fuse gives the volume's files as the total. The kernel's client does not count them.
+        let files: Int64 = Int64(clamping: numbers[3])
+        guard files > 0 else { return figures }
+        figures.inodes = SharedVolumes.filesMax(bytes: figures.capacityBytes)
+        figures.inodesFree = max(0, figures.inodes - files)
         return figures
     }
 }

@@ -239,9 +239,13 @@ def a_server_whose_pid_was_not_recorded_is_adopted():
 def the_daemon_restarts_while_the_mount_hangs():
     def usage():
         summary = kubectl("get --raw /api/v1/nodes/machine-1/proxy/stats/summary")
-        return f'"capacityBytes":{32 << 20},' in "".join(summary.split())
+        return any(
+            (one["capacityBytes"], one["inodes"]) == (32 << 20, 4096) and 0 < one["inodesUsed"] < 99
+            for entry in json.loads(summary)["pods"]
+            for one in entry.get("volume", [])
+        )
 
-    soon("the volume's size is reported", usage)
+    soon("the volume's size and files are reported", usage)
     monitor, client = runs(FIRST, "ceph-mon")[0], runs(FIRST, "ceph-fuse")
     on(FIRST, f"kill -STOP {monitor}")
     restart_while_waiting("TERM", "stat", monitor)
@@ -327,6 +331,19 @@ def the_size_is_enforced_and_grows():
     claim("raw", "32Mi", volumeMode="Block")
     event("ProvisioningFailed", "volumeMode Filesystem")
     kubectl("delete pvc huge raw")
+
+
+@check
+def an_import_that_exceeds_the_quota_says_to_expand():
+    claim("tight", "16Mi")
+    soon("the PVC is bound", lambda: "Bound" in kubectl("get pvc tight"))
+    on(FIRST, "cd /var/tmp; head -c 48M /dev/urandom >tight; tar -cf tight.tar tight")
+    command = "podmesh storage import tight /var/tmp/tight.tar"
+    expect("Expand it and repeat" in on(FIRST, f"! {command} 2>&1"))
+    claim("tight", "64Mi")
+    soon("the volume has grown", lambda: "64Mi" in kubectl("get pv"))
+    on(FIRST, command)
+    kubectl("delete pvc tight")
 
 
 @check

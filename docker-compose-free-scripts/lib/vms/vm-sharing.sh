@@ -44,6 +44,8 @@ END
 test_sharing() {
     in_sharer 1 'umask 007; touch /data/lock; echo shared | dd of=/part/file conv=fsync'
     expect "another user on another node reads the file" in_sharer 2 'grep shared /data/part/file'
+    expect "the kernel reports no count of files for the metrics" in_sharer 1 \
+        '[ "$(stat -f -c %c /data)" = 0 ]'
     fill='dd if=/dev/zero of=/part/zeros bs=1M count=48'
     # The kernel's client learns the usage from the metadata server, which counts every 5 s.
     in_sharer 2 "$fill || true; sleep 10"

@@ -191,9 +191,12 @@ package struct VolumeArchive: Sendable {
             }
         } catch {
             guard (try? await volume.isHalfFilled()) == true else { throw error }
+            let remedy: String =
+                "\(error)".contains("Disk quota exceeded")
+                ? "The PVC is too small for these bytes or files. Expand it and repeat" : "Repeat"
             throw StorageError(
-                "\(error)\nRepeat the import, or give it up with \"kubectl delete volumeattachment "
-                    + "\(key.name)\"")
+                "\(error)\n\(remedy) the import, or give it up with \"kubectl delete "
+                    + "volumeattachment \(key.name)\"")
         }
         try await api.perform(.delete(key))
     }
