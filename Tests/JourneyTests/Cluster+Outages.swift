@@ -70,8 +70,9 @@ extension Cluster {
         guard result.succeeded else { throw Failed("\(result)") }
     }
 
-    /// A new node is Ready before it is promoted.
+    /// A new node is Ready before it is promoted. With fewer than three servers, none is promoted.
     func waitForVoters() async throws {
+        guard min(names.count, servers) >= 3 else { return }
         try await eventually("three nodes vote") {
             try await shell("machine-2", "podmesh members").lines
                 .count { $0.contains(" voter ") || $0.contains(" leader ") } >= 3

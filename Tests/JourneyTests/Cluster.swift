@@ -176,7 +176,7 @@ struct Cluster: Sendable {
         _ = try await script("down")
         let result = try await script("up", "\(names.count)", option)
         guard result.succeeded else { throw Failed("\(result)") }
-        if option != "--bare", min(names.count, servers) >= 3 { try await waitForVoters() }
+        if option != "--bare" { try await waitForVoters() }
     }
 
     private func copyConfigurations() throws {
