@@ -192,7 +192,7 @@ package struct VolumeArchive: Sendable {
         } catch {
             guard (try? await volume.isHalfFilled()) == true else { throw error }
             let remedy: String =
-                "\(error)".contains("Disk quota exceeded")
+                (error as? Tar.Failure)?.isOutOfSpace == true
                 ? "The PVC is too small for these bytes or files. Expand it and repeat" : "Repeat"
             throw StorageError(
                 "\(error)\n\(remedy) the import, or give it up with \"kubectl delete "

@@ -14,6 +14,12 @@ package struct Tar: Sendable {
         let exitCode: Int32
         let errors: String
 
+        /// tar gives no reason for a write that filled the volume midway.
+        var isOutOfSpace: Bool {
+            [": Disk quota exceeded", ": No space left on device", ": Wrote only "]
+                .contains { errors.containsBytes($0) }
+        }
+
         var description: String {
             // It repeats names from the archive.
             StorageError(errors, from: "tar has exited with \(exitCode)").description
