@@ -337,14 +337,15 @@ def the_size_is_enforced_and_grows():
 def an_import_that_does_not_fit_says_to_expand():
     on(FIRST, "cd /var/tmp; head -c 48M /dev/urandom >tight; tar -cf tight.tar tight")
     command = "podmesh storage import tight /var/tmp/tight.tar"
-    for mode in "ReadWriteMany", "ReadWriteOnce":
-        claim("tight", "16Mi", accessModes=[mode])
+    once = {"accessModes": ["ReadWriteOnce"]}
+    for fields in {}, once, {**once, "volumeMode": "Block"}:
+        claim("tight", "16Mi", **fields)
         soon("the PVC is bound", lambda: "Bound" in kubectl("get pvc tight"))
         # Where the write ends, and so what tar says, differs from run to run.
         for _ in range(3):
             output = on(FIRST, f"! {command} 2>&1")
             expect("Expand it and repeat" in output, output)
-        claim("tight", "96Mi", accessModes=[mode])
+        claim("tight", "96Mi", **fields)
         soon("the volume has grown", lambda: "96Mi" in kubectl("get pv"))
         on(FIRST, command)
         kubectl("delete pvc tight")

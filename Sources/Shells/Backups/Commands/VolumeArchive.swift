@@ -191,8 +191,11 @@ package struct VolumeArchive: Sendable {
             }
         } catch {
             guard (try? await volume.isHalfFilled()) == true else { throw error }
+            let isOutOfSpace: Bool =
+                (error as? Tar.Failure)?.isOutOfSpace
+                ?? "\(error)".contains(/dd: error writing .*: No space left on device/)
             let remedy: String =
-                (error as? Tar.Failure)?.isOutOfSpace == true
+                isOutOfSpace
                 ? "The PVC is too small for these bytes or files. Expand it and repeat" : "Repeat"
             throw StorageError(
                 "\(error)\n\(remedy) the import, or give it up with \"kubectl delete "
