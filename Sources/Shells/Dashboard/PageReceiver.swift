@@ -8,11 +8,13 @@ import OutboundHTTP
 
 /// Responds to the browser.
 final class PageReceiver: HTTPRequestReceiver {
+    /// Of the inline script in `index.html`.
+    private static let scriptHash: String = "sha256-klwgoXbCuEP7eir7diqG43suH/WaFQfmrACBCfLIxwg="
     private static let securityHeaders: [(String, String)] = [
         (
             "Content-Security-Policy",
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
-                + "connect-src 'self'; base-uri 'none'; form-action 'none'; "
+            "default-src 'none'; script-src 'self' '\(scriptHash)'; style-src 'self'; "
+                + "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "
                 + "frame-ancestors 'none'; require-trusted-types-for 'script'"
         ),
         ("Cache-Control", "no-store"), ("Cross-Origin-Opener-Policy", "same-origin"),

@@ -65,6 +65,9 @@ class Browser(webdriver.Chrome):
         self.wait_for(selector)
         return self.find_element("css selector", selector)
 
+    def has_style(self):
+        return self.execute_script("return document.styleSheets[0].cssRules.length > 0")
+
     def press(self, *keys):
         webdriver.ActionChains(self).send_keys(*keys).perform()
 

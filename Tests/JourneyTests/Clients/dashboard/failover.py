@@ -160,6 +160,19 @@ def only_the_page_with_a_session_is_served():
 
 
 @check
+def the_page_recovers_from_a_file_that_failed_to_load():
+    """Chromium cancels requests whenever an address of its machine changes."""
+    browser.execute_cdp_cmd("Network.enable", {})
+    for name in ["timeline.js", "style.css"]:
+        browser.execute_cdp_cmd("Network.setBlockedURLs", {"urls": [f"*/{name}"]})
+        browser.refresh()
+        browser.execute_cdp_cmd("Network.setBlockedURLs", {"urls": []})
+        browser.wait_for("#link", "Live")
+        eventually("the page has its style", browser.has_style)
+    browser.execute_cdp_cmd("Network.disable", {})
+
+
+@check
 def a_card_shows_its_node():
     for text in ["Ready", "alive", "% of", "GiB", "web", "db"]:
         browser.wait_for(CARD, text)
