@@ -64,28 +64,15 @@ package struct StorageReport: Sendable, Equatable {
 
     private static func problems(of cluster: StorageCluster, _ state: CephState) -> [String] {
         let names: Set<String> = Set(state.monitors.keys).union(cluster.members.map(\.name))
-        var problems: [String] = names.sorted().compactMap { name in
+        var problems: [String] = names.sorted().flatMap { name -> [String] in
             let osd: CephState.OSD? = cluster[name].flatMap(state.osd)
-            if cluster[name]?.removal != nil {
-                return "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
-                    + "shows how far that has come"
-            }
-            let ifLost: String = "or run \"podmesh storage disable \(name)\" if it is lost for good"
-            if osd?.isHeld == true {
-                return "\(blockage(on: name)) check that the node is on and \(openPorts), \(ifLost)"
-            }
-            if osd?.isUp == true, !state.quorum.contains(name) {
-                return "the monitor on \(name) has not joined yet; if that lasts, check that the "
-                    + "node is on, allow TCP port 3310, and read its /var/log/podmesh-ceph-mon.log"
-            }
-            guard osd?.isUp == true else {
-                return "\(outage(on: name)) start it and read its /var/log/podmesh-ceph-*.log, "
-                    + ifLost
-            }
-            return osd?.isIn == true
-                ? nil
-                : "storage on \(name) takes no data; run \"podmesh storage enable\" or "
-                    + "\"podmesh storage disable\" there"
+            let own: [String] = [problem(on: name, osd, state)].compactMap { $0 }
+            guard let stage = cluster[name]?.removal else { return own }
+            let removal: String =
+                "storage on \(name) is being removed; \"podmesh storage disable \(name)\" "
+                + "shows how far that has come"
+            // The removal waits for the OSD, which nodes repair only if it is listed here.
+            return [removal] + (stage == .requested && osd?.isUp == false ? own : [])
         }
         if state.pool == nil, state.osds.contains(where: { !$0.isUp }) {
             problems.append(CephState.stalled)
@@ -99,6 +86,27 @@ package struct StorageReport: Sendable, Equatable {
             if let message = state.checks[check] { problems.append("\(message); \(fix)") }
         }
         return problems + (cluster.isSharing ? sharingProblems(of: cluster, state) : [])
+    }
+
+    private static func problem(on name: String, _ osd: CephState.OSD?, _ state: CephState)
+        -> String?
+    {
+        let ifLost: String = "or run \"podmesh storage disable \(name)\" if it is lost for good"
+        if osd?.isHeld == true {
+            return "\(blockage(on: name)) check that the node is on and \(openPorts), \(ifLost)"
+        }
+        if osd?.isUp == true, !state.quorum.contains(name) {
+            return "the monitor on \(name) has not joined yet; if that lasts, check that the "
+                + "node is on, allow TCP port 3310, and read its /var/log/podmesh-ceph-mon.log"
+        }
+        guard osd?.isUp == true else {
+            return "\(outage(on: name)) start it and read its /var/log/podmesh-ceph-*.log, "
+                + ifLost
+        }
+        return osd?.isIn == true
+            ? nil
+            : "storage on \(name) takes no data; run \"podmesh storage enable\" or "
+                + "\"podmesh storage disable\" there"
     }
 
     private static func sharingProblems(of cluster: StorageCluster, _ state: CephState) -> [String]

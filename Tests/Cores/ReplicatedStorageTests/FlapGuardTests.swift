@@ -100,8 +100,39 @@ import Testing
         #expect(problems.contains { $0.contains("3326") && $0.contains("storage disable n2") })
     }
 
+    @Test(
+        arguments: [
+            (.requested, "uuo", 1), (.requested, "uuD", 2), (.requested, "uud", 2),
+            (.forced, "uud", 1), (.approved, "uuD", 1),
+        ] as [(StorageMember.Stage, String, Int)])
+    func `the report names an OSD's problem only if its removal waits for it`(
+        stage: StorageMember.Stage, osds: String, count: Int
+    ) {
+        var cluster = StorageCluster.of(3)
+        cluster["n2"]?.removal = stage
+        let problems = StorageReport(cluster, state(osds)).problems
+        #expect(problems.count { $0.contains("on n2") } == count)
+    }
+
     @Test func `a flag is lifted once the OSD is reached, whoever set it`() {
         #expect(actions("uuD", ports: { _ in [.open, .open] }) == ["lift 2"])
+    }
+
+    @Test func `so is that of a node whose removal waits for the OSD`() {
+        let seen = actions(
+            "uuD", ports: { _ in [.open, .open] },
+            change: { view, _ in
+                view.cluster?["n2"]?.removal = .requested
+                view.report = view.cluster.map { StorageReport($0, state("uuD")) }
+            })
+        #expect(seen == ["lift 2"])
+    }
+
+    @Test func `so is one that an older coordinator reports as an outage`() {
+        let seen = actions(
+            "uuD", ports: { _ in [.open, .open] },
+            change: { view, _ in view.report = StorageReport(.of(3), state("uud")) })
+        #expect(seen == ["lift 2"])
     }
 
     @Test(arguments: [("dDu", ["lift 1"]), ("uDu", [])] as [(String, Set<String>)])

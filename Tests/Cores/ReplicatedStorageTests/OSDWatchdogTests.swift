@@ -7,6 +7,7 @@ import Testing
     private struct Moment {
         var osdState: String? = "booting"
         var isInQuorum = true
+        var removal: StorageMember.Stage?
         var reported = "udu"
         var mapped: String? = "udu"
         static let healthy = Moment(osdState: "active", reported: "uuu", mapped: "uuu")
@@ -29,7 +30,10 @@ import Testing
         var (stops, events) = ([Int64](), [String]())
         for second in Int64(0)..<3600 {
             let moment = script(second / 60)
-            view.report = StorageReport(.of(3), state(moment.reported))
+            var cluster = StorageCluster.of(3)
+            cluster["n1"]?.removal = moment.removal
+            (view.cluster, local.cluster) = (cluster, cluster)
+            view.report = StorageReport(cluster, state(moment.reported))
             (local.osdState, local.isInQuorum) = (moment.osdState, moment.isInQuorum)
             var inputs: [StorageInput] = [.view(view)]
             while !inputs.isEmpty {
@@ -61,6 +65,10 @@ import Testing
 
     @Test func `an OSD that stays down is restarted after a minute, then ever later`() {
         #expect(restarts { _ in Moment() } == [1, 3, 7, 15, 31])
+    }
+
+    @Test func `so is one whose node is being removed`() {
+        #expect(restarts { _ in Moment(removal: .requested) } == [1, 3, 7, 15, 31])
     }
 
     @Test func `one that hangs is restarted, also soon after its last restart`() {

@@ -32,6 +32,11 @@ import Testing
         #expect(simulation.run() == nil)
     }
 
+    @Test func `a removal goes on after the node that held its OSD down has restarted`() {
+        var simulation = StorageSimulation(seed: 1_799_159_754, isSharing: true)
+        #expect(simulation.run() == nil)
+    }
+
     @Test func `an event's commands wait for the end of a partition`() {
         var simulation = StorageSimulation(seed: 1_798_662_757)
         #expect(simulation.run() == nil)
