@@ -80,6 +80,29 @@ import Testing
             ])
     }
 
+    @Test mutating func `a removed node that has not heard of it creates no monitor`() {
+        (view.isCurrent, local.hasMonitor, local.isInQuorum) = (false, false, false)
+        #expect(actions() == [.createMonitor(isFirst: false)])
+        ceph = state("u")
+        #expect(actions() == [])
+    }
+
+    @Test mutating func `a removed node takes its own monitor out of the map, and no other`() {
+        func removes(monitors: [String: String]) -> Bool {
+            let listed = monitors.map { ["name": .string($0), "addr": .string($1)] as JSON }
+            ceph = CephState(map: [:], quorum: ["monmap": ["mons": .array(listed)]])
+            return actions().contains(.removeMonitor("n1"))
+        }
+        let both = ["n0": "10.0.0.0", "n1": "10.0.0.1"]
+        view.cluster?["n1"] = StorageMember(
+            name: "n1", address: "10.0.0.1", uuid: "successor", osd: 1, bytes: 1)
+        #expect(!removes(monitors: both))
+        view.cluster?["n1"] = nil
+        #expect(removes(monitors: both))
+        #expect(!removes(monitors: ["n0": "10.0.0.0", "n1": "10.0.0.9"]))
+        #expect(!removes(monitors: ["n1": "10.0.0.1"]))
+    }
+
     @Test mutating func `no OSD is dropped until the others have shown all data`() {
         view.cluster?["n2"]?.removal = .lost
         view.cluster?["n2"]?.remover = "n1"

@@ -37,6 +37,11 @@ import Testing
         #expect(simulation.run() == nil)
     }
 
+    @Test func `a node that was removed while it was off leaves no monitor in the map`() {
+        var simulation = StorageSimulation(seed: 5052)
+        #expect(simulation.run() == nil)
+    }
+
     @Test func `an event's commands wait for the end of a partition`() {
         var simulation = StorageSimulation(seed: 1_798_662_757)
         #expect(simulation.run() == nil)

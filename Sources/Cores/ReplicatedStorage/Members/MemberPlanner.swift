@@ -135,6 +135,12 @@ struct MemberPlanner: Sendable {
             return
         }
         guard let osd = state.osd(of: member) else {
+            // It may have joined again before the node learned of its removal.
+            if stored?[member.name] == nil, state.monitors[member.name] == address,
+                state.monitors.count > 1
+            {
+                throw .run("Removing the monitor.", [.removeMonitor(member.name)])
+            }
             guard goal?.isLeave == true else {
                 throw .run(
                     "This node was removed.",
@@ -244,8 +250,8 @@ struct MemberPlanner: Sendable {
         else { return }
         guard local.hasMonitor else {
             // Only for a member with a record: nobody could give up a monitor without one.
-            guard record != nil else { return }
-            _ = try requireQuorum()
+            // The node's copy of the Secret may be stale, but a removal also drops the OSD.
+            guard let record, try requireQuorum().osd(of: record) != nil else { return }
             throw .run("Creating the monitor.", [.createMonitor(isFirst: false)])
         }
         guard let own = local.monitors else { return }
