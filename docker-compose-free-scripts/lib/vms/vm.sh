@@ -33,6 +33,9 @@ power_on_vm() {
 
 cut_vm_power() { kill -KILL "$(cat "$work/vm-$1/pid")"; }
 
+# A kernel panic shows only there, and the next run overwrites the logs.
+show_consoles() { tail -n 60 "$work"/vm-*/console.log >&2; }
+
 # on N COMMAND…: as root on that VM. Commands share a connection: a login takes seconds.
 on() {
     target=172.30.78.1$1
