@@ -27,8 +27,6 @@ package struct BackupClaim: Sendable, Equatable {
     package let volume: PersistentVolume?
     /// The worker that has its volume. A server runs restic for it, and keeps the credentials.
     package fileprivate(set) var worker: String?
-    /// A node that is too old for the backups of that worker.
-    fileprivate var outdatedNode: String?
 
     package init(_ claim: VolumeClaim, _ volume: PersistentVolume?) {
         self.claim = claim
@@ -73,9 +71,6 @@ package struct BackupClaim: Sendable, Equatable {
         if claim.metadata.annotations[Self.annotation] == "false" { return "it has opted out" }
         if isEphemeral { return "it is ephemeral" }
         if volume == nil { return "it is not bound" }
-        if let outdatedNode {
-            return "its volume is on a worker, and \(outdatedNode) needs podmesh 0.17 for that"
-        }
         return place == nil ? "its class is neither local nor replicated" : nil
     }
 
@@ -112,22 +107,11 @@ package struct BackupObjects: Sendable {
     }
 
     private mutating func findWorkers() {
-        let workers: [String?: Node] = Dictionary(nodes.filter(\.isWorker).map { ($0.name, $0) }) {
-            $1
-        }
-        let server: String? = outdatedServer
+        let workers: Set<String?> = Set(nodes.filter(\.isWorker).map(\.name))
         for (uid, claim) in claims {
-            let worker: Node? = claim.place == nil ? nil : workers[claim.volume?.homeNode]
-            claims[uid]?.worker = worker?.name
-            claims[uid]?.outdatedNode = worker.flatMap {
-                $0.release.supports(.workerVolumes) ? server : $0.name
-            }
+            let home: String? = claim.place == nil ? nil : claim.volume?.homeNode
+            claims[uid]?.worker = workers.contains(home) ? home : nil
         }
-    }
-
-    /// One that would drop the records of workers' PVCs, and misread their backups.
-    var outdatedServer: String? {
-        nodes.first { !$0.isWorker && !$0.release.supports(.workerVolumes) }?.name
     }
 
     /// The node of a local PVC, if it has left the cluster.

@@ -33,11 +33,15 @@ import Testing
         #expect(world.data[files] == "files 1" && world.objects.claims[files]?.worker == "b")
     }
 
-    @Test(arguments: ["b", "c"])
-    mutating func `a node that is too old is named`(node: String) {
-        world.setVersion("0.16.0", of: node)
-        #expect(status.hasPrefix("not covered") && status.contains("\(node) needs podmesh 0.17"))
-        #expect(throws: StorageError.self) { try world.restoreRequest("files") }
+    @Test mutating func `a Node that was created by hand stops no backup or restore`() throws {
+        world.apply(.create(.nodes, ObjectKey(.nodes, name: "manual").emptyObject))
+        world.data[files] = "newer"
+        world.settle(afterHours: 24)
+        #expect(world.objects.node(named: "manual") != nil && status == "ok")
+        world.data[files] = "spoiled"
+        try world.restore("files")
+        world.settle()
+        #expect(world.data[files] == "newer")
     }
 
     @Test(arguments: ["", "freeze", "thaw"])

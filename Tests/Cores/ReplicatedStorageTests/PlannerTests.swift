@@ -159,11 +159,8 @@ extension PoolContents {
             plan(nodes: 2) == ["ProvisioningFailed", "create pvc-b", "write", "VolumeNotProtected"])
     }
 
-    @Test mutating func `a shared volume waits for new servers, CephFS and a metadata server`() {
+    @Test mutating func `a shared volume waits for CephFS and a metadata server`() {
         claim("a", "4Gi", mode: "ReadWriteMany")
-        objects.serverWithoutSharing = "n2"
-        #expect(plan() == ["ProvisioningFailed"])
-        objects.serverWithoutSharing = nil
         #expect(plan() == ["createFileSystem", "patch"])
         #expect(plan(["disk": 5 << 30]) == ["ProvisioningFailed"])
         var cluster = StorageCluster.of(3)

@@ -45,9 +45,6 @@ package struct RestoreRequest: Sendable {
         _ source: ObjectKey, as name: String?, _ choice: BackupChoice, from all: [StoredBackup],
         _ objects: BackupObjects, classes: [StorageClass], on node: String
     ) throws(StorageError) {
-        if let old = objects.nodes.first(where: { !$0.release.supports(.backups) }) {
-            throw StorageError("a restore needs podmesh 0.16 on all nodes; upgrade \(old.name)")
-        }
         let title: String = "\(source.namespace)/\(source.name)"
         let offered: [StoredBackup]? =
             choice.series == nil ? objects.ledger?.withoutClones(all) : nil
@@ -65,8 +62,7 @@ package struct RestoreRequest: Sendable {
         let storage: StorageClass? = classes.first { $0.name == claim.className }
         let isReplicated: Bool =
             existing?.volume.map { $0.image != nil } ?? storage?.isReplicated ?? false
-        let former: Node? = objects.node(named: backup.label.node)
-        let isHomeReady: Bool = former?.isReady == true && former?.takesRestores == true
+        let isHomeReady: Bool = objects.node(named: backup.label.node)?.isReady == true
         home = isReplicated ? "" : isHomeReady ? backup.label.node : node
 
         let advice: String = "delete the PVC, or restore into another with --as"
@@ -81,17 +77,6 @@ package struct RestoreRequest: Sendable {
         }
         if case .local(_, let own) = existing?.place, objects.node(named: own)?.isReady != true {
             throw StorageError("PVC \(key.name) is on \(own), which is not Ready; \(advice)")
-        }
-        if let own = existing?.worker, objects.node(named: own)?.takesRestores == false {
-            throw StorageError(
-                "PVC \(key.name) is on \(own), which is a worker without podmesh 0.17; upgrade it, "
-                    + advice)
-        }
-        if let old = objects.outdatedServer,
-            backup.label.isArchive
-                || objects.node(named: existing?.volume?.homeNode ?? home)?.isWorker == true
-        {
-            throw StorageError("this restore needs podmesh 0.17 on all servers; upgrade \(old)")
         }
         guard !claim.isBeingDeleted else {
             throw StorageError("PVC \(key.name) is being deleted; wait until it is gone")
@@ -192,10 +177,6 @@ package struct RestoreRequest: Sendable {
         }
         return ledger.write([(.restore(claim.uid), record)])
     }
-}
-
-extension Node {
-    fileprivate var takesRestores: Bool { !isWorker || release.supports(.workerVolumes) }
 }
 
 extension [StoredBackup] {

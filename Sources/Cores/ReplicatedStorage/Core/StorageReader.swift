@@ -39,23 +39,12 @@ package struct StorageReader: Sendable {
             [.storageClasses, .volumeAttachments]
             + (isCoordinator ? [.persistentVolumeClaims, .persistentVolumes] : [])
         let newest: [Revision] = resources.flatMap(snapshot.documents).map(\.modRevision)
-        guard exchange(&objectVersions, with: newest) != newest else {
-            if view.objects.serverWithoutSharing != nil { findServerWithoutSharing(snapshot) }
-            return view
-        }
+        guard exchange(&objectVersions, with: newest) != newest else { return view }
         view.objects.version += 1
         (view.objects.classes, view.objects.attachments) = (snapshot.all(), snapshot.all())
         (view.objects.claims, view.objects.volumes) =
             isCoordinator ? (snapshot.all(), snapshot.all()) : ([], [])
-        findServerWithoutSharing(snapshot)
         return view
-    }
-
-    private mutating func findServerWithoutSharing(_ snapshot: Snapshot) {
-        let isAsked: Bool = view.objects.claims.contains { $0.awaitsProvisioning && $0.isShared }
-        let nodes: [Node] = isAsked ? snapshot.all() : []
-        view.objects.serverWithoutSharing =
-            nodes.first { !$0.isWorker && !$0.release.supports(.sharedVolumes) }?.name
     }
 }
 

@@ -108,9 +108,6 @@ package struct VolumePlanner {
         if claim.isShared, claim.isBlock {
             return "a replicated ReadWriteMany volume needs the volumeMode Filesystem"
         }
-        if claim.isShared, let server = objects.serverWithoutSharing {
-            return "ReadWriteMany needs podmesh 0.17.0 on every server; upgrade \(server)"
-        }
         let fields: [String] = ["dataSource", "dataSourceRef", "selector"]
         if let field = fields.first(where: { claim.spec[$0] != nil }) {
             return "replicated volumes do not support spec.\(field); create the PVC without it, "
