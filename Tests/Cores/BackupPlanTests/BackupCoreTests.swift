@@ -46,12 +46,16 @@ import Testing
     mutating func `a backup says whether its hooks ran, and the post hook always runs`(
         failing: String, onError: String, consistencies: [String], event: String
     ) {
-        world.addHooks(to: "files", onError: .string(onError))
-        world.failingHooks = [failing]
-        backUp("files")
-        #expect(backups(of: "files").map(\.consistency.rawValue) == consistencies)
-        #expect(world.events.map { $0.prefix(beforeByte: ":") }.joined() == event)
-        #expect(world.frozen.isEmpty)
+        let start = world
+        for name in ["files", "db"] {
+            world = start
+            world.addHooks(to: name, onError: .string(onError))
+            world.failingHooks = [failing]
+            backUp(name)
+            #expect(backups(of: name).map(\.consistency.rawValue) == consistencies, "\(name)")
+            #expect(world.events.map { $0.prefix(beforeByte: ":") }.joined() == event, "\(name)")
+            #expect(world.frozen.isEmpty)
+        }
     }
 
     @Test mutating func `no hook runs while the repository is down, and the next hour retries`() {

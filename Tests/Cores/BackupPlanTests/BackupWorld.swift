@@ -410,7 +410,7 @@ struct BackupWorld {
         case .confirm(let target, let receipt):
             #expect(
                 !receipt.tags.contains("consistency=hooks") || target?.worker != nil
-                    || frozen.contains(target?.claim.name ?? ""))
+                    || target?.volume?.image != nil || frozen.contains(target?.claim.name ?? ""))
             _ = repository.add("", host: "receipt", receipt.tags, at: wall, &random)
         case .list: return .success(.listing(repository.listing))
         case .prune(let ids):
