@@ -8,6 +8,15 @@ package struct CSIDriver: KubernetesObject {
 
     package init(_ json: JSON) { self.json = json }
 
+    /// The driver of the StorageClass `replicated`.
+    package static let builtIn: String = "rbd.podmesh.io"
+    /// An administrator's statement that a detach ends a node's access without that node's help.
+    package static let revokesAccessAnnotation: String = "podmesh.io/revokes-access"
+
+    package var revokesAccess: Bool {
+        json["metadata"]?["annotations"]?[Self.revokesAccessAnnotation] == "true"
+    }
+
     package var isAttachRequired: Bool { json["spec"]?["attachRequired"]?.bool ?? true }
     package var wantsPodInfo: Bool { json["spec"]?["podInfoOnMount"]?.bool ?? false }
     package var requiresRepublish: Bool { json["spec"]?["requiresRepublish"]?.bool ?? false }

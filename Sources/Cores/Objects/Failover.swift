@@ -28,7 +28,11 @@ package enum Mobility: String, Sendable {
 
     package static let conditionType: String = "podmesh.io/Movable"
 
-    /// The Pod's revision, if ``write(on:obstacle:at:)`` has made the write.
+    /// The reason of a Pod that is pinned only because its node could write to its volume after the
+    /// Pod was killed. Unlike others, it can run elsewhere once it has stopped in order.
+    static let heldByVolumeReason: String = "VolumeNotRevocable"
+
+    /// The Pod's revision, if ``write(on:obstacle:isHeldByVolume:at:)`` has made the write.
     package static func revision(confirmedBy write: ObjectWrite) -> UInt64? {
         guard case .patch(let key, let patch, "status") = write, key.resource == .pods
         else { return nil }
@@ -38,11 +42,14 @@ package enum Mobility: String, Sendable {
     /// Sets the condition, unless the Pod has changed since the writer saw it.
     ///
     /// - Parameter obstacle: why the Pod is pinned.
-    package func write(on pod: Pod, obstacle: String = "", at time: String) -> ObjectWrite {
+    package func write(
+        on pod: Pod, obstacle: String = "", isHeldByVolume: Bool = false, at time: String
+    ) -> ObjectWrite {
+        let pinned: String = isHeldByVolume ? Self.heldByVolumeReason : "PinnedToNode"
         let (reason, message): (String, String) =
             switch self {
             case .movable: ("CanRunElsewhere", "The Pod is fenced if its node loses its lease.")
-            case .pinned: ("PinnedToNode", "The Pod is not fenced: \(obstacle).")
+            case .pinned: (pinned, "The Pod is not fenced: \(obstacle).")
             case .pending:
                 ("WaitingForNode", "The node has not yet confirmed that it will fence the Pod.")
             }
@@ -74,6 +81,10 @@ extension Pod {
     package func isPinned(because obstacle: String) -> Bool {
         let message: String? = condition(Mobility.conditionType)?.message
         return message?.hasByteSuffix(": \(obstacle).") ?? false
+    }
+
+    package var isHeldByVolume: Bool {
+        condition(Mobility.conditionType)?.reason == Mobility.heldByVolumeReason
     }
 
     package var isOfStatefulSet: Bool { metadata.controller?.kind == Resource.statefulSets.kind }

@@ -9,13 +9,23 @@ extension ControlHarness {
 
     /// Three nodes with the driver, and the PVC `data` bound to the volume `disk-data`.
     static func withDriver(
-        _ spec: JSON = [:], mode: JSON = "ReadWriteOnce", seed: UInt64 = 1
+        _ spec: JSON = [:], mode: JSON = "ReadWriteOnce", seed: UInt64 = 1,
+        revokesAccess: Bool = true
     ) -> ControlHarness {
         var cluster = ControlHarness.cluster(seed: seed)
         cluster.must(.create(.csiDrivers, ["metadata": ["name": .string(driver)], "spec": spec]))
+        if revokesAccess { cluster.declareRevocation("true") }
         for node in 1...3 { cluster.register(on: "machine-\(node)") }
         cluster.addVolume("data", mode: mode)
         return cluster
+    }
+
+    mutating func declareRevocation(_ value: JSON) {
+        let annotations: JSON = ["podmesh.io/revokes-access": value]
+        must(
+            .patch(
+                ObjectKey(.csiDrivers, name: Self.driver),
+                ["metadata": ["annotations": annotations]]))
     }
 
     mutating func must(_ write: ObjectWrite) {

@@ -42,7 +42,7 @@ import Testing
         Volume(source: ["local": ["path": "/mnt/a"]], modes: ["ReadWriteOnce"], rolling: .wait),
         Volume(source: nfs, rolling: .replace),
         Volume(source: nfs, modes: ["ReadWriteMany"], rolling: .replace),
-        Volume(source: nfs, modes: ["ReadWriteOnce"], rolling: .fence),
+        Volume(source: nfs, modes: ["ReadWriteOnce"], rolling: .wait),
         Volume(source: csi, modes: ["ReadWriteOncePod"], rolling: .fence),
         Volume(source: csi, modes: ["ReadWriteOnce", "ReadOnlyMany"], rolling: .fence),
         Volume(
@@ -50,6 +50,7 @@ import Testing
             rolling: .replace),
         Volume(source: csi, modes: ["ReadOnlyMany"], rolling: .replace),
         Volume(source: csi, modes: ["ReadWriteOnce", "ReadWriteMany"], rolling: .replace),
+        Volume(source: nfs, modes: ["ReadWriteOnce"], isReadOnly: true, rolling: .fence),
     ]
 
     private func running(
@@ -134,6 +135,11 @@ import Testing
         let cluster = running(owner, Self.volumes[volume], annotation: .string(wanted.rawValue))
         #expect(try policy(in: cluster) == expected)
         #expect(cluster.events("FailoverOverrideIgnored").isEmpty == (wanted == expected))
+    }
+
+    @Test func `an NFS volume for one writer moves on request`() throws {
+        let volume = Volume(source: Self.nfs, modes: ["ReadWriteOnce"], rolling: .wait)
+        #expect(try policy(in: running(.statefulSet, volume, annotation: "fence")) == .fence)
     }
 
     @Test(arguments: [true, false])

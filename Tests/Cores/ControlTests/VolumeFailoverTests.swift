@@ -10,8 +10,15 @@ import Testing
     private var home = ""
     private var node: ObjectKey { ObjectKey(.nodes, name: home) }
 
-    private mutating func start(_ resource: Resource = .replicaSets, spec: JSON = [:]) throws {
+    private mutating func start(
+        _ resource: Resource = .replicaSets, spec: JSON = [:], annotation: JSON? = nil
+    ) throws {
         var set = ControlHarness.workload(resource, replicas: 1)
+        if let annotation {
+            set[path: ["spec", "template", "metadata", "annotations"]] = [
+                "podmesh.io/failover": annotation
+            ]
+        }
         set[path: ["spec", "template", "spec", "volumes"]] = ControlHarness.volumes("data")
         for (name, value) in spec.object ?? [:] {
             set[path: ["spec", "template", "spec", name]] = value
@@ -50,6 +57,104 @@ import Testing
         cluster.must(.patch(node, ["metadata": ["annotations": [name: "true"]]]))
         cluster.fail(home)
         try expectMove(after: .seconds(Int64(seconds)))
+    }
+
+    @Test(arguments: [Resource.replicaSets, .statefulSets], [nil, "fence", "replace"] as [JSON?])
+    mutating func `by default they wait for the node, whatever the Pod asks for`(
+        owner: Resource, annotation: JSON?
+    ) throws {
+        cluster = .withDriver(revokesAccess: false)
+        try start(owner, annotation: annotation)
+        let pod = try #require(cluster.pods().first)
+        #expect(pod.fencedAfter == nil && pod.isHeldByVolume)
+        let row = FailoverForecast(
+            cluster.api.objects.map { ($0.key, StoredObject($0.value)) }, alive: cluster.alive,
+            voters: cluster.alive.sorted(), configuration: ControlHarness.configuration()
+        ).loss(of: home)["workloads"]?[0]
+        let command = "kubectl annotate csidriver disks.example.com podmesh.io/revokes-access=true"
+        #expect(row?["class"] == "wait" && row?["fix"]?.string?.hasSuffix(command) == true)
+        cluster.fail(home)
+        cluster.run(for: .seconds(290))
+        #expect(cluster.pods().map(\.uid) == [pod.uid])
+        #expect(cluster.events("FailoverWaiting").contains { $0.contains(command) })
+        // The node has not heard of this, and runs the Pod.
+        cluster.declareRevocation("true")
+        cluster.run(for: .minutes(20))
+        #expect(cluster.attachedNodes == [home] && cluster.pod(named: pod.name)?.uid == pod.uid)
+        let taint: JSON = ["key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"]
+        cluster.declareRevocation(.null)
+        cluster.must(.patch(node, ["spec": ["taints": [taint]]]))
+        cluster.runAttacher()
+        let next = try #require(cluster.pods().first?.nodeName)
+        #expect(next != home && cluster.attachedNodes == [next])
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    mutating func `a Pod that its node has fenced stays if nothing ends the node's writes`(
+        isAttached: Bool, isNodeDeleted: Bool
+    ) throws {
+        cluster = .withDriver(["attachRequired": .bool(isAttached)])
+        try start(.statefulSets)
+        let pod = try #require(cluster.pods().first)
+        #expect(pod.mobility == .movable)
+        cluster.fail(home)
+        cluster.declareRevocation("false")
+        if isNodeDeleted { cluster.must(.delete(node)) }
+        cluster.run(for: .minutes(20))
+        #expect(cluster.pod(named: pod.name)?.uid == pod.uid)
+        #expect(cluster.attachedNodes == (isAttached ? [home] : []))
+    }
+
+    @Test(arguments: [true, false])
+    mutating func `a watchdog or a statement lets a running Pod move, once its node agrees`(
+        hasWatchdog: Bool
+    ) throws {
+        cluster = .withDriver(revokesAccess: false)
+        try start()
+        if hasWatchdog {
+            let annotations: JSON = [Node.watchdogAnnotation: "true"]
+            cluster.must(.patch(node, ["metadata": ["annotations": annotations]]))
+        } else {
+            cluster.declareRevocation("true")
+        }
+        let pod = try #require(cluster.pods().first)
+        #expect(pod.mobility == .pending)
+        cluster.must(Mobility.movable.write(on: pod, at: "2026-01-01T00:00:00Z"))
+        cluster.fail(home)
+        try expectMove(after: .seconds(hasWatchdog ? 11 : 6))
+    }
+
+    @Test mutating func `without its Pod, such a volume is detached after six minutes`() throws {
+        cluster = .withDriver(revokesAccess: false)
+        try start()
+        cluster.fail(home)
+        cluster.removePod(try #require(cluster.pods().first).name)
+        cluster.run(for: .minutes(6))
+        #expect(cluster.attachedNodes == [home])
+        cluster.run(for: .seconds(6))
+        cluster.runAttacher()
+        let next = try #require(cluster.pods().first?.nodeName)
+        #expect(next != home && cluster.attachedNodes == [next])
+    }
+
+    @Test mutating func `the built-in driver needs no statement`() throws {
+        cluster = .cluster()
+        let source: JSON = ["driver": "rbd.podmesh.io", "volumeHandle": "data"]
+        let spec: JSON = [
+            "accessModes": ["ReadWriteOnce"], "capacity": ["storage": "1Gi"], "csi": source,
+            "storageClassName": "replicated",
+        ]
+        cluster.must(.create(.persistentVolumes, ["metadata": ["name": "data"], "spec": spec]))
+        cluster.addClaim("data", className: "replicated")
+        for name in cluster.alive.sorted() {
+            let entry = CSINode.Driver(
+                name: "rbd.podmesh.io", nodeID: name, topologyKeys: [], volumesMax: nil)
+            let drivers: JSON = ["drivers": [entry.json]]
+            cluster.must(.patch(ObjectKey(.csiNodes, name: name), ["spec": drivers]))
+        }
+        try start()
+        cluster.fail(home)
+        try expectMove(after: .seconds(6))
     }
 
     @Test mutating func `a deleted Node may have had both`() throws {

@@ -50,6 +50,16 @@ import Testing
         #expect(world.pod("web")?.hasEndedByShutdown == true)
     }
 
+    @Test(arguments: [("VolumeNotRevocable", true), ("PinnedToNode", false)])
+    func `so does one that only its volume pins, to run elsewhere`(reason: String, ends: Bool) {
+        var pod = makePod()
+        let pinned = Condition(type: Mobility.conditionType, status: "False", reason: reason)
+        pod[path: ["status", "conditions"]] = [pinned.json]
+        shutDown(with: pod)
+        world.run(for: .seconds(5))
+        #expect(world.pod("web")?.hasEndedByShutdown == ends)
+    }
+
     @Test func `a Pod that arrives meanwhile waits for the boot`() {
         shutDown(with: makePod())
         world.apply(makePod("late"))

@@ -38,6 +38,25 @@ import Testing
         #expect(cluster.settle(), "\(cluster.pending)")
     }
 
+    @Test(arguments: SimulatedCluster.volumeApplications)
+    func `a Pod runs on through a partition if its driver does not revoke access`(name: String)
+        throws
+    {
+        let cluster = try #require(SimulatedCluster.formed(seed: 700))
+        let world = cluster.world
+        cluster.startVolumeLoad(trouble: 0, revokesAccess: false)
+        world.run(for: .seconds(2))
+        try #require(cluster.settle(), "\(cluster.pending)")
+        let home = try #require(world.writers(of: name).first)
+        let number = try #require(Int(home.suffix(1))) - 1
+        world.isolate(number)
+        world.avoidedByClients = number
+        let hasChanged = world.run(within: .seconds(60)) { world.writers(of: name) != [home] }
+        #expect(!hasChanged, "\(world.writers(of: name))")
+        world.calm()
+        #expect(cluster.settle() && world.writers(of: name) == [home], "\(cluster.pending)")
+    }
+
     @Test(arguments: stride(from: 2, to: 32, by: 4).map(UInt64.init))
     func `volumes come to rest after a storm with a driver that fails and hangs`(seed: UInt64) {
         let task = SimulationTask(seed: 2_000 + seed, length: .storm, machines: 3)

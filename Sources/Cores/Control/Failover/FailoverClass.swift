@@ -7,6 +7,7 @@ package import Objects
 /// Invariants:
 /// 1. Only a Pod that may run twice has the policy `replace`, whatever its annotation says.
 /// 2. A Pod with a ``Mobility`` may never run twice: its node does not forget to fence it.
+/// 3. A Pod waits, and is not fenced, if its node could write to an exclusive volume afterwards.
 package struct FailoverClass {
     /// What the Pod's owner, volumes and annotation allow; see also ``obstacle(in:)``.
     package let policy: FailoverPolicy
@@ -21,6 +22,9 @@ package struct FailoverClass {
     /// Its controller would create a successor, and podmesh may hasten that.
     private let isReplaceable: Bool
     private let tie: FailoverObstacle?
+    /// Killing a Pod unmounts nothing, so its node's kernel can still write back dirty pages. This
+    /// names a volume on which nothing prevents that.
+    let lateWrites: FailoverObstacle?
 
     package init(of pod: PodRecord, in state: ClusterState) {
         self.pod = pod
@@ -52,7 +56,19 @@ package struct FailoverClass {
         } else {
             tie = Self.localData(of: pod, claims, in: state)
         }
-        policy = tie != nil ? .wait : mayRunTwice ? .replace : .fence
+        lateWrites =
+            exclusiveVolumes.first { !state.losesAccess(to: $0, node: pod.nodeName) }
+            .map { .driver($0.source.driver) }
+            ?? (override == nil ? Self.nfsWrites(of: pod, exclusive, in: state) : nil)
+        policy = tie != nil || lateWrites != nil ? .wait : mayRunTwice ? .replace : .fence
+    }
+
+    private static func nfsWrites(
+        of pod: PodRecord, _ exclusive: [ClaimRecord], in state: ClusterState
+    ) -> FailoverObstacle? {
+        exclusive.first { claim in
+            !claim.isOnlyRead(by: pod) && state.volume(of: claim)?.record.spec["nfs"] != nil
+        }.map { .nfs(claim: $0.key.name) }
     }
 
     private static func localData(
@@ -69,16 +85,17 @@ package struct FailoverClass {
     /// Why the Pod waits for its node; nil if it moves. Unlike ``policy``, this looks at the Nodes.
     package func obstacle(in state: ClusterState) -> FailoverObstacle? {
         tie ?? Pinning(of: pod, in: state).obstacle
-            ?? (policy == .fence && state.lacksVotersToFence(pod) ? .oneVoter : nil)
+            ?? (!mayRunTwice && state.lacksVotersToFence(pod) ? .oneVoter : lateWrites)
     }
 
     /// Whether the Pod gets a ``Mobility``.
     var needsMobility: Bool { pod.mobility != nil || (isReplaceable && !mayRunTwice) }
 
-    /// Whether the Pod's node is known to stop it when its lease ends. Version 0.13 stops only
-    /// StatefulSet Pods, confirms no other, and starts none with a CSI volume.
+    /// Whether the Pod's node is known to stop it, and its writes, when its lease ends. Version
+    /// 0.13 stops only StatefulSet Pods, confirms no other, and starts none with a CSI volume.
     var isFenced: Bool {
-        isReplaceable && !mayRunTwice && pod.mobility != .pending && pod.pod.fencedAfter != nil
+        isReplaceable && !mayRunTwice && lateWrites == nil && pod.mobility != .pending
+            && pod.pod.fencedAfter != nil
     }
 }
 

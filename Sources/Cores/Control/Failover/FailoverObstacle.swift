@@ -16,7 +16,7 @@ package struct FailoverObstacle: Sendable, Equatable {
 
     private static let optIn: String =
         "annotate the Pod template with \(FailoverPolicy.annotation)=fence"
-    private static let sharedStorage: String = "move the data to a CSI or NFS volume"
+    private static let sharedStorage: String = "move the data to a PVC of the class replicated"
 
     static func hostPath(_ path: String) -> Self {
         Self(
@@ -33,6 +33,20 @@ package struct FailoverObstacle: Sendable, Equatable {
         .data, "no other node can reach its volumes", fix: "add a node that can")
     static let drivers: Self = Self(
         .data, "no other node has the CSI drivers of its volumes", fix: "run them on another node")
+
+    static func driver(_ name: String) -> Self {
+        Self(
+            .data, "its node could still write to its volume of the CSI driver \(name)",
+            fix: "\(sharedStorage), or set fencing.watchdogDevice on the node; or, if the driver "
+                + "cuts off a node that does not respond, run: kubectl annotate csidriver \(name) "
+                + "\(CSIDriver.revokesAccessAnnotation)=true")
+    }
+
+    static func nfs(claim: String) -> Self {
+        Self(
+            .data, "its node could still write to the NFS volume of PVC \(claim)",
+            fix: "\(sharedStorage); if late writes do its files no harm, \(optIn)")
+    }
 
     static func writer(_ pod: String) -> Self {
         Self(

@@ -33,6 +33,7 @@ package enum MobilityController: Controller {
                 return []
             }
             return Array(state.failover.classified)
+        case .csiDrivers: return state.failover.classified.sorted()
         case .configMaps where change.key == ClusterSettings.key:
             return state.failover.classified.sorted()
         case .csiNodes:
@@ -67,8 +68,9 @@ package enum MobilityController: Controller {
         }
         guard failover.needsMobility else { return result }
         if Pinning.dependsOnOtherPods(pod) { result.requeue(after: recheckPeriod) }
+        let lasting: FailoverObstacle? = failover.obstacle(in: state)
         let obstacle: String? =
-            failover.obstacle(in: state)?.reason
+            lasting?.reason
             ?? (state.isPinnedForRestart(pod) ? "the only voter has announced a restart" : nil)
         let wanted: Mobility =
             switch pod.mobility {
@@ -80,7 +82,10 @@ package enum MobilityController: Controller {
         let isOutdated: Bool = obstacle.map { !pod.pod.isPinned(because: $0) } ?? false
         guard wanted != pod.mobility || isOutdated else { return result }
         result.propose(
-            wanted.write(on: pod.pod, obstacle: obstacle ?? "", at: context.wall.rfc3339),
+            wanted.write(
+                on: pod.pod, obstacle: obstacle ?? "",
+                isHeldByVolume: lasting != nil && lasting == failover.lateWrites,
+                at: context.wall.rfc3339),
             why: obstacle ?? "it can run on another node")
         return result
     }

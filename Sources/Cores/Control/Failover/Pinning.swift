@@ -83,7 +83,7 @@ struct Pinning {
     static func areAlike(_ old: NodeRecord, _ new: NodeRecord) -> Bool {
         old.labels == new.labels && old.allocatable == new.allocatable
             && old.isUnschedulable == new.isUnschedulable && old.architecture == new.architecture
-            && old.unsupportedImages == new.unsupportedImages
+            && old.unsupportedImages == new.unsupportedImages && old.hasWatchdog == new.hasWatchdog
             && lasting(old.taints) == lasting(new.taints)
     }
 

@@ -65,6 +65,19 @@ extension ClusterState {
         CSIDriver(record(ObjectKey(.csiDrivers, name: name))?.json ?? [:])
     }
 
+    /// Whether a detach keeps a node from writing even if that node does not respond.
+    func revokesAccess(driver name: String) -> Bool {
+        name == CSIDriver.builtIn || csiDriver(named: name).revokesAccess
+    }
+
+    /// Whether a node that has lost its lease can be relied on to write no more to the volume. Its
+    /// watchdog guards only volumes for one node.
+    func losesAccess(to volume: CSIVolume, node name: String?) -> Bool {
+        revokesAccess(driver: volume.source.driver)
+            || (name.flatMap(node(named:))?.hasWatchdog == true
+                && !AccessModes.areShared(volume.volume.accessModes))
+    }
+
     /// Nil unless the driver has registered with the node's kubelet.
     func csiDriver(named name: String, on node: String) -> CSINode.Driver? {
         record(ObjectKey(.csiNodes, name: node))
@@ -74,7 +87,7 @@ extension ClusterState {
     /// Whether the node lacks the driver for good, since a worker gets no key of Ceph (decision
     /// 61). The label alone does not tell, as an administrator can put it on a server.
     func isWithheld(driver: String, from name: String) -> Bool {
-        driver == "rbd.podmesh.io" && node(named: name)?.isWorker == true
+        driver == CSIDriver.builtIn && node(named: name)?.isWorker == true
             && csiDriver(named: driver, on: name) == nil
     }
 }

@@ -10,6 +10,10 @@ package import Objects
 /// The kubelet adds a volume to `status.volumesInUse` before it looks for it in the list. So once a
 /// Node has it in neither, it is not mounted and will not be.
 package enum DetachController: Controller {
+    /// How long a node must have been silent before it loses a volume to which it could still write
+    /// (`ReconcilerMaxWaitForUnmountDuration`). A Pod that is in the API keeps its volume for good.
+    private static let unmountWait: Span = .minutes(6)
+
     package static func keys(
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
@@ -43,12 +47,12 @@ package enum DetachController: Controller {
             .filter { state.csiDriver(named: $0.source.driver).isAttachRequired }.map(\.name)
         let needed: [String: String] = byAttachment(volumes, on: key.name)
         let used: [String: String] = byAttachment(node.volumesInUse, on: key.name)
-        let wait: Span? = forcedDetachTime(of: key.name, in: state, context)
 
         var result: Reconciliation = Reconciliation()
         var list: [String: String] = [:]
         for attachment in attachments {
             let name: String = attachment.name
+            let wait: Span? = forcedDetachTime(of: attachment, in: state, context)
             // What a Node without an object has in use is unknown.
             let isUsed: Bool = used[name] != nil || node.uid.isEmpty
             if needed[name] != nil || (isUsed && wait.map { $0 > .zero } ?? true) {
@@ -57,7 +61,7 @@ package enum DetachController: Controller {
             } else if listed[name] == nil, result.proposals.count < context.configuration.burstMax {
                 result.propose(
                     .delete(attachment.key, uid: attachment.uid),
-                    why: isUsed ? "its node was fenced" : "its node no longer uses the volume")
+                    why: isUsed ? "its node is gone" : "its node no longer uses the volume")
             }
         }
         if list != listed, !node.uid.isEmpty {
@@ -66,11 +70,12 @@ package enum DetachController: Controller {
         return result
     }
 
-    /// How long until volumes without a Pod are detached whatever the Node has in use; nil while
+    /// How long until a volume without a Pod is detached whatever the Node has in use; nil while
     /// its kubelet can be waited for.
     private static func forcedDetachTime(
-        of name: String, in state: ClusterState, _ context: ControlContext
+        of attachment: VolumeAttachment, in state: ClusterState, _ context: ControlContext
     ) -> Span? {
+        let name: String = attachment.nodeName
         if let node = state.node(named: name) {
             let isDown: Bool = state.isMachineLost(name) || node.ready != "True"
             if isDown, node.taints.contains(where: { $0.key == WellKnownTaint.outOfService }) {
@@ -78,7 +83,11 @@ package enum DetachController: Controller {
             }
             guard state.isMachineAway(name) else { return nil }
         }
-        return state.fenceTime(ofNode: name, toleration: .zero, hasVolumes: true, context)
+        let isSafe: Bool =
+            state.csiVolume(of: attachment).map { state.losesAccess(to: $0, node: name) }
+            ?? state.revokesAccess(driver: attachment.driver)
+        let delay: Span = isSafe ? .zero : unmountWait
+        return state.fenceTime(ofNode: name, toleration: delay, hasVolumes: true, context)
     }
 
     /// The names of CSI volumes, by those of their VolumeAttachments. This needs no

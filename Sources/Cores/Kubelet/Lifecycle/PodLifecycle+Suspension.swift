@@ -6,10 +6,11 @@ import Objects
 extension PodLifecycle {
     static let drainTime: Span = .seconds(1)
 
-    /// Not so a Pod that would take a clean exit for its completion, nor a fenced one, whose end
-    /// lets its successor start at once.
+    /// Not so a Pod that would take a clean exit for its completion, nor one that can run
+    /// elsewhere, whose end lets its successor start at once.
     func outlivesShutdown(_ configuration: KubeletConfiguration) -> Bool {
-        let isMovable: Bool = pod.mobility.map { $0 != .pinned } ?? pod.isOfStatefulSet
+        let isMovable: Bool =
+            pod.mobility.map { $0 != .pinned || pod.isHeldByVolume } ?? pod.isOfStatefulSet
         return configuration.keepsPodsOnShutdown && pod.restartPolicy == "Always" && !isMovable
     }
 

@@ -74,13 +74,21 @@ extension SimulatedCluster {
 
     /// Starts a CSI driver on all machines, and the ``volumeApplications``.
     ///
-    /// - Parameter trouble: the chance for each call to the driver to fail, and to hang.
-    package func startVolumeLoad(trouble: Double) {
+    /// - Parameters:
+    ///   - trouble: the chance for each call to the driver to fail, and to hang.
+    ///   - revokesAccess: what the administrator says of the driver. Without it, no volume fails
+    ///     over.
+    package func startVolumeLoad(trouble: Double, revokesAccess: Bool = true) {
         let storage: VirtualStorage = VirtualStorage(trouble: trouble)
         world.storage = storage
         for machine in world.machines { world.startDriver(on: machine) }
         world.add(Attacher(storage))
-        var objects: [(path: String, body: JSON)] = [namespaceObject]
+        var driver: JSON = ["metadata": ["name": .string(VirtualStorage.driver)], "spec": [:]]
+        driver[path: ["metadata", "annotations", CSIDriver.revokesAccessAnnotation]] =
+            .string(String(revokesAccess))
+        var objects: [(path: String, body: JSON)] = [
+            namespaceObject, ("/apis/storage.k8s.io/v1/csidrivers", driver),
+        ]
         for name in Self.volumeApplications {
             let isSet: Bool = name == Self.volumeApplications[0]
             var workload: JSON =

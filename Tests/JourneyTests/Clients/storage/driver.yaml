@@ -2,7 +2,10 @@
 # directory.
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
-metadata: {name: loop.test.podmesh.io}
+metadata:
+  name: loop.test.podmesh.io
+  # A detach revokes the node's loop device.
+  annotations: {podmesh.io/revokes-access: "true"}
 spec: {attachRequired: true, fsGroupPolicy: File}
 ---
 apiVersion: storage.k8s.io/v1
