@@ -7,8 +7,8 @@ package struct Expression: Sendable {
     package let variables: Set<String>
     /// The fields that it names directly behind a variable, such as `limit` in `params.limit`.
     package let fields: [String: Set<String>]
-    /// The type of its value, such as `string`, where that is known before there is one.
-    package let typeName: String?
+    /// What is known of its value before there is one.
+    package let type: ExpressionType
     private let syntax: Syntax
     /// All variables that it might name, in the order of their slots.
     private let names: [String]
@@ -36,7 +36,7 @@ package struct Expression: Sendable {
             Array(source.utf8), variables: names, types: types, messages: messages)
         let whole = try parser.parse()
         syntax = whole.syntax
-        typeName = whole.type.isOpen ? nil : whole.type.description
+        type = whole.type
         usedSlots = names.indices.filter(parser.usedSlots.contains)
         slotCount = parser.slotCount
         self.variables = Set(usedSlots.map { [names] in names[$0] })
@@ -44,6 +44,12 @@ package struct Expression: Sendable {
         for slot in usedSlots { fields[names[slot]] = parser.usedFields[slot] }
         self.fields = fields
     }
+
+    /// Words that can name no variable.
+    package static var reservedWords: Set<String> { FieldName.reserved }
+
+    /// Such as `string`; nil where the type is not known.
+    package var typeName: String? { type.isOpen ? nil : type.description }
 
     /// The worst-case cost of one evaluation in Kubernetes' units, at most 2^64.
     package func estimatedCost(_ variables: [String: SchemaBounds]) -> Double {

@@ -47,18 +47,10 @@ package struct AdmissionExpression: Sendable {
         return expression.fields["variables"] ?? []
     }
 
-    /// Set when it calls what there is not here, though it may be good elsewhere.
+    /// Set when it exceeds podmesh's limits, or is stored and calls an unknown function.
     var unknownPart: ExpressionFault? {
         guard case .failure(let fault) = expression, fault.kind == .unknown else { return nil }
         return fault
-    }
-
-    /// Why nobody could evaluate it; nil when it is good, or may be.
-    ///
-    /// - Parameter known: the policy's variables that it may name.
-    func fault(amongVariables known: Set<String>) -> String? {
-        if case .failure(let fault) = expression, fault.kind != .unknown { return fault.message }
-        return variables.subtracting(known).min().map { "undefined field '\($0)'" }
     }
 }
 

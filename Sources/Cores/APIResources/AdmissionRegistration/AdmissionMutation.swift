@@ -125,9 +125,9 @@ package struct AdmissionMutation: Sendable {
 
 extension AdmissionMutation.Kind {
     /// What to say of an expression whose value is of another type.
-    func mismatch(_ value: ExpressionValue) -> String { mismatch(value.typeName) }
-
-    func mismatch(_ given: String) -> String { "must evaluate to \(typeName) but got \(given)" }
+    func mismatch(_ value: ExpressionValue) -> String {
+        "must evaluate to \(typeName) but got \(value.typeName)"
+    }
 }
 
 extension MessageType {

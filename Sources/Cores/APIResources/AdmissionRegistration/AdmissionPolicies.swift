@@ -151,14 +151,14 @@ enum AdmissionPolicyRules {
     private static func validateValidation(
         _ validation: JSON, _ rules: ExpressionRules, _ v: inout Validation
     ) {
-        rules.validate("expression", of: validation, &v)
+        rules.validateCondition(of: validation, &v)
         let text = validation.text("messageExpression")
         if !text.isEmpty, text.trimmed.isEmpty {
             v.at("messageExpression") {
                 $0.invalid(.string(text), "must be non-empty if specified")
             }
         } else {
-            rules.validate("messageExpression", of: validation, isMessage: true, &v)
+            rules.validateMessage(of: validation, &v)
         }
         let message = validation.text("message")
         if !message.isEmpty, message.trimmed.isEmpty {
@@ -195,7 +195,7 @@ enum AdmissionPolicyRules {
                     $0.required("must not exceed 5120 bytes in length")
                 }
             }
-            rules.validate("valueExpression", of: note, &v)
+            rules.validateAuditValue(of: note, &v)
         }
     }
 

@@ -3,27 +3,36 @@ import Expressions
 import JSON
 import Objects
 
-/// Judges the expressions of a policy. One is refused only where Kubernetes refuses it, too: what
-/// it calls may be known to a newer server.
+/// Compiles the expressions of a policy or a webhook as Kubernetes does when they are written.
+/// They are evaluated without types, so a stored one that fails here works as it did.
 struct ExpressionRules {
-    private let names: AdmissionExpression.Names
-    /// The policy's variables, which its other expressions may name.
-    private let variables: Set<String>
+    /// What its expressions may name.
+    private var types: [String: ExpressionType] = AdmissionTypes.always
+
+    private init(hasParams: Bool) {
+        types["authorizer"] = .authorizer
+        if hasParams { types["params"] = .any }
+    }
 
     /// Judges the variables of a policy.
     init(hasParams: Bool, of spec: JSON, _ v: inout Validation) {
-        let names = AdmissionExpression.Names(hasParams: hasParams, hasVariables: true)
-        var known: Set<String> = []
+        var rules = ExpressionRules(hasParams: hasParams)
+        var known = DeclaredFields()
+        func declare(_ name: String?, as type: ExpressionType) {
+            // Otherwise the old type holds the fields, and they are copied for each variable.
+            rules.types["variables"] = nil
+            if let name { known.declare(name, as: type.asVariable) }
+            rules.types["variables"] = .object(known, named: "kubernetes.variables")
+        }
+        declare(nil, as: .any)
         v.each("variables", of: spec) { v, variable in
             let name = variable.text("name")
             if !name.isEmpty, !Self.isIdentifier(name) {
                 v.at("name") { $0.invalid(.string(name), "name is not a valid CEL identifier") }
             }
-            Self.validate("expression", of: variable, names, known, &v)
-            known.insert(name)
+            declare(name, as: rules.compile("expression", of: variable, &v) ?? .any)
         }
-        self.names = names
-        variables = known
+        self = rules
     }
 
     private static func isIdentifier(_ name: String) -> Bool {
@@ -36,42 +45,61 @@ struct ExpressionRules {
             }
         }
         return isPlain && !(name.first?.isNumber ?? true)
+            && !Expression.reservedWords.contains(name)
     }
 
-    /// - Parameter isMessage: whether the expression words a refusal, and cannot ask about rights.
-    func validate(
-        _ field: String, of owner: JSON, isMessage: Bool = false, _ v: inout Validation
+    func validateCondition(of owner: JSON, _ v: inout Validation) {
+        validate("expression", of: owner, giving: ["bool"], &v)
+    }
+
+    /// A message cannot ask about rights.
+    func validateMessage(of owner: JSON, _ v: inout Validation) {
+        var rules = self
+        rules.types["authorizer"] = nil
+        rules.validate("messageExpression", of: owner, giving: ["string"], &v)
+    }
+
+    func validateAuditValue(of owner: JSON, _ v: inout Validation) {
+        validate("valueExpression", of: owner, giving: ["string", "null"], &v)
+    }
+
+    func validateMutation(
+        of owner: JSON, making kind: AdmissionMutation.Kind, _ v: inout Validation
     ) {
-        var names = names
-        if isMessage { names.hasAuthorizer = false }
-        Self.validate(field, of: owner, names, variables, &v)
+        validate(
+            "expression", of: owner, giving: [kind.typeName], messages: MessageType.ofPatches, &v)
     }
 
-    /// Judges the expression of a mutation, which must make something of one type.
-    func validate(
-        _ field: String, of owner: JSON, making kind: AdmissionMutation.Kind,
+    /// - Parameter results: the names of the types that it may have. `dyn` is never among them.
+    private func validate(
+        _ field: String, of owner: JSON, giving results: [String], messages: [MessageType] = [],
         _ v: inout Validation
     ) {
-        var names = names
-        names.hasPatches = true
-        Self.validate(field, of: owner, names, variables, &v)
-        let source = owner.text(field)
-        guard case .success(let expression) = AdmissionExpression(source, naming: names).expression,
-            let given = expression.typeName, given != kind.typeName
+        guard let given = compile(field, of: owner, messages: messages, &v)?.description,
+            !results.contains(given)
         else { return }
-        v.at(field) { $0.invalid(.string(source), kind.mismatch(given)) }
+        var detail = "must evaluate to \(results.joined(separator: " or ")) but got \(given)"
+        if given == "dyn", messages.isEmpty { detail += "; wrap it in \(results[0])()" }
+        v.at(field) { $0.invalid(owner[field], detail) }
     }
 
-    private static func validate(
-        _ field: String, of owner: JSON, _ names: AdmissionExpression.Names,
-        _ variables: Set<String>, _ v: inout Validation
-    ) {
+    /// Returns the type of the expression; nil if it does not compile. One that exceeds only
+    /// podmesh's own limits is no error.
+    private func compile(
+        _ field: String, of owner: JSON, messages: [MessageType] = [], _ v: inout Validation
+    ) -> ExpressionType? {
         let source = owner.text(field)
-        guard !source.isEmpty,
-            let fault = AdmissionExpression(source, naming: names)
-                .fault(amongVariables: variables)
-        else { return }
-        v.at(field) { $0.invalid(.string(source), "compilation failed: \(fault)") }
+        guard !source.isEmpty else { return nil }
+        do throws(ExpressionFault) {
+            return try Expression(
+                source, variables: Set(types.keys), types: types, messages: messages
+            ).type
+        } catch {
+            if error.kind != .unknown {
+                v.at(field) { $0.invalid(.string(source), "compilation failed: \(error.message)") }
+            }
+            return nil
+        }
     }
 
     /// Judges the `matchConditions` of a policy or a webhook.
@@ -79,11 +107,10 @@ struct ExpressionRules {
         let count = owner.list("matchConditions").count
         guard count > 0 else { return }
         if count > 64 { v.at("matchConditions") { $0.tooMany(count, limit: 64) } }
+        let rules = ExpressionRules(hasParams: hasParams)
         var known: Set<String> = []
         v.each("matchConditions", of: owner) { v, condition in
-            validate(
-                "expression", of: condition, AdmissionExpression.Names(hasParams: hasParams), [],
-                &v)
+            rules.validateCondition(of: condition, &v)
             let name = condition.text("name")
             guard !name.isEmpty else { return }
             v.at("name") { v in

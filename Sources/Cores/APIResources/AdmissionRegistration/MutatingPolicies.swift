@@ -78,7 +78,7 @@ enum MutatingPolicyRules {
             guard let patch = mutation[kind.field] else {
                 return v.required("must be specified when patchType is \(kind.rawValue)")
             }
-            rules.validate("expression", of: patch, making: kind, &v)
+            rules.validateMutation(of: patch, making: kind, &v)
         }
         guard mutation[other.field] != nil else { return }
         v.at(other.field) {

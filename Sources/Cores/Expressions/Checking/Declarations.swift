@@ -4,6 +4,12 @@ import Base
 /// as in ``Library``. That implements a few more, which stored expressions may still call.
 struct Declarations: Sendable {
     static let standard: Declarations = Declarations()
+    /// For expressions that make messages, as those of mutations do.
+    static let withPatches: Declarations = {
+        var declarations: Declarations = standard
+        declarations.add("jsonpatch.escapeKey", [.string], .string)
+        return declarations
+    }()
 
     private(set) var overloads: [String: [Signature]] = [:]
     private let a: ExpressionType = ExpressionType("A", variable: 0)
@@ -182,7 +188,7 @@ struct Declarations: Sendable {
     }
 
     private mutating func addAuthorizer() {
-        let authorizer: ExpressionType = ExpressionType("kubernetes.authorization.Authorizer")
+        let authorizer: ExpressionType = .authorizer
         let path: ExpressionType = ExpressionType("kubernetes.authorization.PathCheck")
         let group: ExpressionType = ExpressionType("kubernetes.authorization.GroupCheck")
         let resource: ExpressionType = ExpressionType("kubernetes.authorization.ResourceCheck")

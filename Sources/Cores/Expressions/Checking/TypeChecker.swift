@@ -6,6 +6,7 @@ struct TypeChecker {
     typealias Part = Parser.Part
 
     private let source: [UInt8]
+    private let declarations: Declarations
     private var inference: TypeInference
     private var slots: [Int: ExpressionType] = [:]
     /// A variable without a type may have one in Kubernetes, so literals only seem to mix types.
@@ -14,8 +15,9 @@ struct TypeChecker {
     private var literals: [(place: Int, elements: [Part])] = []
 
     /// - Parameter variables: the types of the slots from zero on.
-    init(_ source: [UInt8], variables: [ExpressionType?]) {
+    init(_ source: [UInt8], variables: [ExpressionType?], declarations: Declarations) {
         self.source = source
+        self.declarations = declarations
         inference = TypeInference(sourceBytes: source.count)
         knowsAllVariables = !variables.contains(nil)
         for (slot, type) in variables.enumerated() { slots[slot] = type }
@@ -51,7 +53,7 @@ struct TypeChecker {
         case .literal(let value): return .of(literal: value)
         case .variable(let slot): return type(ofSlot: slot)
         case .has: return .bool
-        case .message(_, let name, _): return ExpressionType(name)
+        case .message(let type, let name, _): return .object(type, named: name)
         case .binding: throw undeclared("bind", at: place)
         case .member(_, let name, let isOptional):
             let owner: ExpressionType = try inference.resolved(types[0])
@@ -130,7 +132,7 @@ struct TypeChecker {
     {
         let isMethod: Bool = name.hasBytePrefix(".")
         let function: String = isMethod ? String(name.dropFirstBytes()) : name
-        guard let overloads = Declarations.standard.overloads[name] else {
+        guard let overloads = declarations.overloads[name] else {
             throw undeclared(function, at: place)
         }
         if let result = try inference.result(of: overloads, arguments) { return result }

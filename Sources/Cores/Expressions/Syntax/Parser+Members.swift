@@ -111,7 +111,10 @@ extension Parser {
             throw fault("Syntax error: reserved identifier: \(name)")
         }
         let fault = fault("undeclared reference to '\(name)' (in container '')")
-        throw mayBeElsewhere ? fault.asUnknown : fault
+        // The checker knows all functions of Kubernetes, but not the names of all its types.
+        let mayBeType: Bool =
+            ["google", "kubernetes"].contains(name) || messages.contains { $0.covers(name) }
+        throw mayBeElsewhere && (checker == nil || mayBeType) ? fault.asUnknown : fault
     }
 
     /// Whether the names that stand here, with dots between them, may be those of a function in

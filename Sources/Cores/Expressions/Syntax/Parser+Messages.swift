@@ -23,7 +23,7 @@ extension Parser {
         }
         try expect("}")
         var message: Part = try part(.message(type, name: name, fields), of: parts)
-        message.type = ExpressionType(name)
+        message.type = .object(type, named: name)
         return message
     }
 

@@ -44,7 +44,10 @@ struct Parser {
         heights = Array(repeating: 1, count: variables.count)
         scope = [:]
         for (slot, name) in variables.enumerated() { scope[name] = slot }
-        if !types.isEmpty { checker = TypeChecker(source, variables: variables.map { types[$0] }) }
+        guard !types.isEmpty else { return }
+        checker = TypeChecker(
+            source, variables: variables.map { types[$0] },
+            declarations: messages.isEmpty ? .standard : .withPatches)
     }
 
     /// How many slots an evaluation needs.

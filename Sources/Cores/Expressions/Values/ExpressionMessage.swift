@@ -1,7 +1,7 @@
 import Base
 
 /// A type of messages that an expression may make, such as `Patch{path: "/a", value: 1}`.
-package struct MessageType: Sendable {
+package struct MessageType: ExpressionFields {
     let name: String
     /// The types of its fields. Nil for a message with any fields; one that stands in such a field
     /// has a type of its own, which is called by its place: `Object{spec: Object.spec{}}`.
@@ -10,6 +10,11 @@ package struct MessageType: Sendable {
     package init(_ name: String, fields: [String: ExpressionType]? = nil) {
         self.name = name
         self.fields = fields
+    }
+
+    package func type(of field: String) -> ExpressionType? {
+        guard let fields else { return .any }
+        return fields[field]
     }
 
     /// Whether messages of that type are made as this one says.

@@ -132,9 +132,9 @@ import Testing
             validation: ["expression": "object.metadata.name == 'x' || variables.bad"],
             more: ["variables": [["name": "bad", "expression": "object.bad"]]], message: nil),
         Case(
-            validation: ["expression": "variables.bad"],
+            validation: ["expression": "!variables.bad"],
             more: ["variables": [["name": "bad", "expression": "object.bad"]]],
-            message: "expression 'variables.bad' resulted in error: composited variable \"bad\" "
+            message: "expression '!variables.bad' resulted in error: composited variable \"bad\" "
                 + "fails to evaluate: no such key: bad"),
         Case(
             validation: ["expression": "false"],
@@ -142,9 +142,8 @@ import Testing
             message: nil),
         Case(
             validation: ["expression": "false"],
-            more: ["matchConditions": [["name": "c", "expression": "request.nothing == 'x'"]]],
-            message: "expression 'request.nothing == 'x'' resulted in error: no such key: nothing"
-        ),
+            more: ["matchConditions": [["name": "c", "expression": "object.nothing == 'x'"]]],
+            message: "expression 'object.nothing == 'x'' resulted in error: no such key: nothing"),
         Case(
             validation: [
                 "expression": """
@@ -225,7 +224,7 @@ import Testing
         var harness = try harness(
             policy(
                 [["expression": "false", "message": "no"]],
-                ["auditAnnotations": [["key": "k", "valueExpression": "object.metadata.name"]]]),
+                ["auditAnnotations": [["key": "k", "valueExpression": "request.name"]]]),
             ["validationActions": ["Warn", "Audit"]])
         let request = harness.request(.post, configMaps, Sample.configMap("x"))
         let log = try AuditPolicy([
@@ -366,12 +365,28 @@ import Testing
         #expect(words[1].contains("<input>:1:12: undefined field 'replica'"))
     }
 
-    @Test func `an unknown function is named in the status`() throws {
-        var harness = try harness(policy([["expression": "object.metadata.name.startswith('a')"]]))
-        let stored = try harness.expect(.get, "\(base)/validatingadmissionpolicies/p", code: 200)
+    @Test func `a stored policy that does not compile works as before, and can be changed`() throws
+    {
+        var harness = try harness(policy([["expression": "true"]]))
+        let path = "\(base)/validatingadmissionpolicies/p"
+        var stored = try harness.expect(.get, path, code: 200)
+        let old: [JSON] = [["expression": "dyn(!has(object.data))"], ["expression": "true || f()"]]
+        stored[path: ["spec", "validations"]] = .array(old)
+        stored[path: ["metadata", "resourceVersion"]] = nil
+        try harness.put(
+            stored,
+            at: Key(
+                group: "admissionregistration.k8s.io", resource: "validatingadmissionpolicies",
+                namespace: "", name: "p"))
+        stored = try harness.expect(.get, path, code: 200)
+        stored[path: ["spec", "failurePolicy"]] = "Ignore"
+        stored = try harness.expect(.put, path, stored, code: 200)
         let warning = stored["status"]?["typeChecking"]?["expressionWarnings"]?[0]
-        #expect(warning?["fieldRef"] == "spec.validations[0].expression")
-        #expect(warning?["warning"]?.string?.contains("'startswith'") == true)
+        #expect(warning?["warning"]?.string?.contains("undeclared reference to 'f'") == true)
+        try harness.expect(.post, configMaps, ["metadata": ["name": "a"]], code: 201)
+        try harness.expect(.post, configMaps, Sample.configMap("x"), code: 422)
+        stored[path: ["spec", "validations"]] = .array(old + [["expression": "g()"]])
+        try harness.expect(.put, path, stored, code: 422)
     }
 
     @Test func `expressions about custom objects are checked by their schema`() throws {
@@ -434,10 +449,11 @@ import Testing
 
     @Test func `what only others can evaluate is allowed with a warning`() throws {
         var harness = try VerbsHarness()
+        let wrapped = "google.protobuf.Int64Value{value: 1} == 1"
         let response = try harness.run(
             harness.request(
                 .post, "\(base)/validatingadmissionpolicies",
-                policy([["expression": "newest(object) == 1"]])))
+                policy([["expression": .string(wrapped)]])))
         #expect(response.code == 201)
         let warning = response.headers.first { $0.name.lowercased() == "warning" }?.value
         #expect(warning?.contains("spec.validations[0].expression") == true)

@@ -135,11 +135,8 @@ import Testing
             message: "Internal error occurred: strict decoding error: unknown field \"what\"",
             code: 500),
         Case(
-            mutation: patch("[object]"),
+            mutation: patch("[JSONPatch{}] + object.metadata.map(name, object)"),
             message: "must evaluate to list(JSONPatch) but got list"),
-        Case(
-            mutation: configuration("object.data"),
-            message: "must evaluate to Object but got map"),
         Case(
             mutation: configuration("Object{data: {'a': object.data.b}}"),
             message: "expression 'Object{data: {'a': object.data.b}}' resulted in error: no such "

@@ -25,7 +25,7 @@ enum PolicyTypes {
         let kinds = kinds(of: spec, among: definitions)
         let names = AdmissionExpression.Names(
             hasParams: spec["paramKind"] != nil, hasVariables: true)
-        // Kubernetes rejects these, and a GitOps tool does not show the warning of an apply.
+        // A GitOps tool does not show the warning of an apply.
         var warnings: [JSON] = AdmissionPolicy(["spec": spec], bindings: []).unknownParts.map {
             ["fieldRef": .string($0.field), "warning": .string($0.fault.message)]
         }
