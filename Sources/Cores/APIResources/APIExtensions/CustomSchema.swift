@@ -18,6 +18,8 @@ package final class CustomSchema: Sendable {
     /// Whether a value is an object of its own, with `apiVersion`, `kind` and `metadata`. So is
     /// every whole document, and `x-kubernetes-embedded-resource` says it of others.
     let isResource: Bool
+    /// Whether it is such an object inside a document.
+    let isEmbedded: Bool
     package let properties: [String: CustomSchema]
     /// The properties that have a default, with what that holds by itself, in their order.
     let defaults: [(name: String, value: JSON)]
@@ -39,6 +41,7 @@ package final class CustomSchema: Sendable {
         isNullable = json.flag("nullable")
         keepsUnknown = json.flag("x-kubernetes-preserve-unknown-fields")
         isResource = isDocument || json.flag("x-kubernetes-embedded-resource")
+        isEmbedded = isResource && !isDocument
         var properties: [String: CustomSchema] = [:]
         var defaults: [(name: String, value: JSON)] = []
         for (name, property) in (json["properties"] ?? [:]).members {

@@ -15,6 +15,8 @@ struct SchemaValidator {
     private var malformed: [String] = []
     /// A stored CRD may have a default that lacks its format. Objects must not be rejected for it.
     private var trustsDefaults: Bool = true
+    /// Kubernetes does not check embedded resources in a write to `status`.
+    private var checksEmbedded: Bool = true
 
     static func faults(ofDefault value: JSON, by schema: CustomSchema) -> [FieldError] {
         var validator: SchemaValidator = SchemaValidator()
@@ -38,6 +40,7 @@ struct SchemaValidator {
         of value: JSON, by schema: CustomSchema, replacing old: JSON? = nil, at place: [String] = []
     ) -> [FieldError] {
         var validator = SchemaValidator()
+        validator.checksEmbedded = place.isEmpty
         for name in place { validator.path.push(name) }
         validator.validate(value, schema)
         guard let old, !validator.errors.isEmpty else { return validator.errors }
@@ -209,6 +212,12 @@ struct SchemaValidator {
             path.push(name)
             add(.required, nil, "")
             path.pop()
+        }
+        guard schema.isEmbedded, checksEmbedded else { return }
+        let place = path.dotted
+        for var error in EmbeddedResourceRules.errors(in: .object(members)) {
+            if !place.isEmpty { error.field = "\(place).\(error.field)" }
+            errors.append(error)
         }
     }
 }

@@ -95,6 +95,18 @@ enum AutoscalerRules {
         if let name = present.first, let source = metric[name] {
             v.at(name) { v in v.at("target") { validate(target: source["target"], of: name, &$0) } }
         }
+        if let name = metric["containerResource"]?.text("name"), !name.isEmpty {
+            v.at(["containerResource", "name"]) {
+                ResourceNames.validate(name, of: .container, &$0)
+            }
+        }
+        if let version = metric["object"]?["describedObject"]?.text("apiVersion"),
+            version.utf8.count(where: { $0 == UInt8(ascii: "/") }) > 1
+        {
+            v.at(["object", "describedObject", "apiVersion"]) {
+                $0.invalid(.string(version), "unexpected GroupVersion string: \(version)")
+            }
+        }
         guard let wanted = sources[metric.text("type")] else {
             // Kubernetes says of a missing type that it is unknown, too.
             if metric.text("type").isEmpty {

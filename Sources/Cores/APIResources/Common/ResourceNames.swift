@@ -31,6 +31,13 @@ enum ResourceNames {
         name.utf8.contains(UInt8(ascii: "/")) && !name.containsBytes("kubernetes.io/")
     }
 
+    /// Whether it is a vendor's, and a quota can name it with its prefix.
+    static func isExtended(_ name: String) -> Bool {
+        let prefix = "requests."
+        return isVendors(name) && !name.hasBytePrefix(prefix)
+            && StringFormat.qualifiedName.faults(of: prefix + name).isEmpty
+    }
+
     /// Whether containers may be allowed more of a resource than they ask for.
     static func isOvercommitted(_ name: String) -> Bool {
         !isVendors(name) && !name.hasBytePrefix("hugepages-")
@@ -54,6 +61,8 @@ enum ResourceNames {
         case .container:
             if !isQualified, !ofContainers.contains(name), !name.hasBytePrefix("hugepages-") {
                 v.invalid(.string(name), "must be a standard resource for containers")
+            } else if isVendors(name), !isExtended(name) {
+                v.invalid(.string(name), "doesn't follow extended resource name standard")
             }
         case .pod:
             if faults.isEmpty, isKnown, !isOfWholePods(name) {

@@ -274,9 +274,8 @@ package enum StorageRules {
             spec["volumeAttributesClassName"] = oldSpec["volumeAttributesClassName"]
             spec[path: ["resources", "requests"]] = oldSpec["resources"]?["requests"]
         }
-        for name in ["volumeName", "storageClassName"] where oldSpec[name] == nil {
-            spec[name] = nil
-        }
+        if oldSpec["volumeName"] == nil { spec["volumeName"] = nil }
+        if validateClassUpdate(document, old, &v) { spec["storageClassName"] = nil }
         guard spec != oldSpec else { return }
         v.at("spec") {
             $0.forbidden(
@@ -285,6 +284,22 @@ package enum StorageRules {
                     + Difference.text(
                         from: oldSpec, to: spec, CoreV1.persistentVolumeClaimSpec))
         }
+    }
+
+    /// The class decides about quota and binding, so its annotation is immutable, too. It may only
+    /// give way to a field with the same value. Returns whether the field may be set now.
+    private static func validateClassUpdate(
+        _ document: JSON, _ old: JSON, _ v: inout Validation
+    ) -> Bool {
+        let path: [String] = ["metadata", "annotations", classAnnotation]
+        let (annotation, before): (JSON?, JSON?) = (document[path: path], old[path: path])
+        let hasNoField: Bool = old["spec"]?["storageClassName"] == nil
+        let isMoved: Bool =
+            hasNoField && before != nil && document["spec"]?["storageClassName"] == before
+        if annotation ?? "" != before ?? "", !(isMoved && annotation == nil) {
+            v.at(path) { $0.invalid(annotation ?? "", "field is immutable") }
+        }
+        return isMoved || (hasNoField && before == nil)
     }
 
     /// A volume that has got settings cannot be without any again.

@@ -23,11 +23,7 @@ enum DeviceRules {
         validateSelectors(of: spec, &v)
         v.each("config", of: spec, max: 32) { validate(configuration: $1, &$0) }
         guard let name: String = spec["extendedResourceName"]?.string else { return }
-        // A quota names the resource with this prefix, so that must be a qualified name too.
-        let prefix: String = "requests."
-        if !ResourceNames.isVendors(name) || name.hasBytePrefix(prefix)
-            || !StringFormat.qualifiedName.faults(of: prefix + name).isEmpty
-        {
+        if !ResourceNames.isExtended(name) {
             v.at("extendedResourceName") {
                 $0.invalid(.string(name), "must be a valid extended resource name")
             }
