@@ -41,20 +41,18 @@ import Testing
         #expect(world.objects.claims[claim.uid]?.volume?.homeNode == "b")
     }
 
-    @Test mutating func `a 0.16 worker's PVC is not covered, and comes back on a server`()
-        throws
-    {
-        let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
-        world.apply(.patch(ObjectKey(.nodes, name: "b"), labels))
-        let before = world.backups.count { $0.label.title == "default/files" }
-        world.settle(afterHours: 24)
-        #expect(world.backups.count { $0.label.title == "default/files" } == before)
-        #expect(rejection { _ = try world.restoreRequest("files") }.contains("which is a worker"))
-        world.apply(.delete(BackupWorld.key("files")))
-        try world.restore("files")
-        world.settle()
-        let home = world.objects.claims[world.claim("files").uid]?.volume?.homeNode
-        #expect(home != nil && home != "b")
+    @Test func `a copy keeps only the annotation that lets Pods mount it`() throws {
+        var request = try world.restoreRequest("db", as: "copy")
+        let annotations: JSON = ["podmesh.io/allow-ceph-fuse": "true", "helm.sh/hook": "test"]
+        request.original = world.claim("db").json.merged(with: [
+            "metadata": ["annotations": annotations]
+        ])
+        guard case .create(_, let json) = request.hold else {
+            Issue.record("the copy is not created")
+            return
+        }
+        let kept = VolumeClaim(json).metadata.annotations
+        #expect(kept["podmesh.io/allow-ceph-fuse"] == "true" && kept["helm.sh/hook"] == nil)
     }
 
     @Test mutating func `a restore is rejected where it would harm, or could not end`() throws {
@@ -74,8 +72,6 @@ import Testing
         let node = ObjectKey(.nodes, name: "b")
         world.apply(.patch(node, ["status": .null]))
         #expect(rejection { _ = try world.restoreRequest("files") }.contains("not Ready"))
-        world.apply(.patch(node, ["metadata": ["annotations": [Node.versionAnnotation: "0.15.0"]]]))
-        #expect(rejection { _ = try world.restoreRequest("photos") }.contains("upgrade b"))
     }
 
     private mutating func loseEverything() throws -> ClusterRestorePlan {

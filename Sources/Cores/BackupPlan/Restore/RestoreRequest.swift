@@ -142,6 +142,9 @@ package struct RestoreRequest: Sendable {
             if let original, VolumeClaim(original).key == target {
                 json = VolumeClaim(original).unbound.json.recreated
             }
+            // Without it, a copy of a ReadWriteMany PVC might not mount where the original does.
+            let fuse: String = "podmesh.io/allow-ceph-fuse"
+            annotations[fuse] = original?["metadata"]?["annotations"]?[fuse]
             json = json.merged(with: ["metadata": ["annotations": annotations]])
             return .create(.persistentVolumeClaims, json)
         }
