@@ -160,6 +160,47 @@ extension JourneyTests {
             }
         }
 
+        @Test func `an egress policy covers the Pod's own node`() async throws {
+            _ = try await deploy()
+            let node = try await cluster.kubectl(
+                "get", "pod", "near", "--namespace", "guarded", "--output",
+                "jsonpath={.status.hostIP}"
+            ).trimmed
+            let paths = [
+                "port": "wget -qO- http://\(node):10256/healthz",
+                "api": "nc 10.96.0.1 443 </dev/null",
+                "dns": "nslookup -type=a kubernetes.default.svc.cluster.local",
+            ]
+            func allow(_ rules: String, open wanted: Set<String>) async throws {
+                try await policy(
+                    "node",
+                    "{podSelector: {matchLabels: {app: near}}, policyTypes: [Egress], "
+                        + "egress: [\(rules)]}")
+                try await eventually(within: .seconds(30), "\(wanted) are open") {
+                    var open: Set<String> = []
+                    for (name, line) in paths
+                    where try await run("timeout 1 \(line)", in: Self.near).succeeded {
+                        open.insert(name)
+                    }
+                    guard open == wanted else { throw Failed("\(open) are") }
+                    return true
+                }
+            }
+            try await allow("{}", open: Set(paths.keys))
+            try await allow("", open: [])
+            try await allow(
+                """
+                {to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}},
+                podSelector: {matchLabels: {k8s-app: kube-dns}}}]}
+                """, open: ["dns"])
+            try await allow(
+                "{to: [{ipBlock: {cidr: \(node)/32}}], ports: [{port: 6443}]}", open: ["api"])
+            // Its neighbour has no policy, and the node's probes still get their responses.
+            #expect(try await reaches(Self.server, "\(node):10256/healthz"))
+            let near = try await address(of: Self.near)
+            try await cluster.shell(Self.near.machine, "busybox wget -qO- http://\(near):8080")
+        }
+
         @Test func `a Pod that may only ask for names reaches nobody else`() async throws {
             let server = try await deploy()
             try await policy(

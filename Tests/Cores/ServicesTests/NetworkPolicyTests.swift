@@ -129,6 +129,54 @@ import Testing
             sample.chain("ingress", of: "10.244.1.6") == ["meta l4proto udp return", reset, "drop"])
     }
 
+    @Test func `egress rules cover the Pod's own node`() throws {
+        var sample = Self.sample
+        sample.policy("p", of: "web", ingress: [])
+        let start = [
+            "type filter hook input priority filter; policy accept;",
+            "iifname != \"pods\" accept", "ct state established,related accept",
+            "ip saddr 10.244.1.0/24 ip saddr != { 10.244.1.5, 10.244.1.6 } drop",
+        ]
+        #expect(sample.policies.makeRules().input == start)
+        sample.policy("p", of: "web", egress: [])
+        let rules = sample.policies.makeRules()
+        let chain = try #require(rules.chains.keys.first)
+        #expect(
+            rules.input == start + [
+                "meta nfproto ipv6 drop", "ip saddr vmap { 10.244.1.5 : jump \(chain) }",
+            ])
+    }
+
+    @Test func `the rules that allow CoreDNS allow cluster DNS`() {
+        var sample = Self.sample
+        func open(_ peers: [NetworkPolicy.Peer], _ ports: NetworkPolicy.Port...) -> [String] {
+            sample.policy("p", of: "web", egress: [.init(peers: peers, ports: ports)])
+            let lines = sample.policies.makeRules().input
+            return ["udp", "tcp"].filter {
+                lines.contains("ip saddr { \(Self.web) } \($0) dport 53 accept")
+            }
+        }
+        func label(_ key: String, _ value: String) -> LabelMatcher {
+            LabelMatcher([.init(key, .isOneOf([value]))])
+        }
+        let (system, all) = (label("name", "kube-system"), SamplePolicies.app(nil))
+        let coreDNS = NetworkPolicy.Peer.pods(
+            .init(.labelled(system), label("k8s-app", "kube-dns")))
+        #expect(open([coreDNS]) == [])
+        let isNews = sample.policies.update(
+            namespace: "kube-system", labels: ["name": "kube-system"])
+        #expect(isNews)
+        #expect(open([coreDNS]) == ["udp", "tcp"])
+        #expect(open([coreDNS], .init(.tcp, .named("dns-tcp"))) == ["tcp"])
+        #expect(open([coreDNS], .init(.tcp, .range(9_153...9_153))) == [])
+        #expect(open([], .init(.udp, .range(53...53))) == ["udp"])
+        #expect(open([.pods(.init(.labelled(all), all))], .init(.udp, .named("dns"))) == ["udp"])
+        #expect(open([.pods(.init(.labelled(system), SamplePolicies.app("traefik")))]) == [])
+        #expect(open([.pods(.init(.named("shop"), label("k8s-app", "kube-dns")))]) == [])
+        #expect(open([SamplePolicies.block("10.244.0.0/16")]) == ["udp", "tcp"])
+        #expect(open([SamplePolicies.block("0.0.0.0/0", except: "10.0.0.0/8")]) == [])
+    }
+
     @Test func `the way of a packet`() {
         var sample = Self.sample
         sample.policy("p", of: "web", ingress: [], egress: [])

@@ -37,14 +37,7 @@ enum AddressSet: Hashable {
     ) -> [PolicySet.Element] {
         switch self {
         case .pods(let selections):
-            let isSelected = selections.contains { selection in
-                switch selection.namespaces {
-                case .named(let name): guard name == place.namespace else { return false }
-                case .labelled(let labels):
-                    guard labels.matches(namespaces[place.namespace] ?? [:]) else { return false }
-                }
-                return selection.pods.matches(place.labels)
-            }
+            let isSelected = selections.contains { $0.selects(place, namespaces: namespaces) }
             return isSelected ? [PolicySet.Element(address: address)] : []
         case .ports(let ports):
             return ports.compactMap { port in
@@ -52,6 +45,16 @@ enum AddressSet: Hashable {
                     PolicySet.Element(address: address, port: $0, protocol: port.protocol)
                 }
             }
+        }
+    }
+}
+
+extension PodSelection {
+    func selects(_ pod: PodTraits, namespaces all: [String: [String: String]]) -> Bool {
+        switch namespaces {
+        case .named(let name): name == pod.namespace && pods.matches(pod.labels)
+        case .labelled(let labels):
+            labels.matches(all[pod.namespace] ?? [:]) && pods.matches(pod.labels)
         }
     }
 }

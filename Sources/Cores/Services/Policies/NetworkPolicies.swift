@@ -40,7 +40,10 @@ package struct NetworkPolicies: Sendable {
         guard namespaces[namespace] != labels else { return false }
         namespaces[namespace] = labels
         // One without Pods concerns nobody.
-        guard pods.groups.keys.contains(where: { $0.namespace == namespace }) else { return false }
+        guard
+            namespace == ClusterDNSPeer.traits.namespace
+                || pods.groups.keys.contains(where: { $0.namespace == namespace })
+        else { return false }
         sets = [:]
         areChainsStale = true
         return true
@@ -108,6 +111,7 @@ package struct NetworkPolicies: Sendable {
             }
         }
         made.forward = forward(ways)
+        made.input = input(egress: ways[.egress])
         sets = sets.filter { used.contains($0.key) }
         for set in used where sets[set] == nil {
             var elements: Set<PolicySet.Element> = []
@@ -123,12 +127,16 @@ package struct NetworkPolicies: Sendable {
         }
     }
 
+    private func policies(of pod: PodTraits) -> [NetworkPolicy] {
+        (policies[pod.namespace] ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+            .filter { $0.pods.matches(pod.labels) }
+    }
+
     /// The chains that judge a Pod: none for a direction that no policy speaks of.
     private mutating func makeChains(
         of pod: PodTraits, _ used: inout Set<AddressSet>
     ) -> [(PolicyDirection, String)] {
-        let mine = (policies[pod.namespace] ?? [:]).sorted { $0.key < $1.key }.map(\.value)
-            .filter { $0.pods.matches(pod.labels) }
+        let mine = policies(of: pod)
         return PolicyDirection.allCases.compactMap { direction in
             let policies = mine.compactMap { direction.rules(of: $0) }
             guard !policies.isEmpty else { return nil }
@@ -144,7 +152,8 @@ package struct NetworkPolicies: Sendable {
     }
 
     /// The way of every packet that the machine passes on, also from one of its Pods to another.
-    /// What the machine itself says to its Pods, and they to it, does not come here.
+    /// What the machine itself says to its Pods, and they to it, does not come here. The first is
+    /// always allowed, as Kubernetes requires for probes.
     private func forward(_ ways: [PolicyDirection: [String]]) -> [String] {
         var lines = [
             "type filter hook forward priority filter; policy accept;",
@@ -166,16 +175,43 @@ package struct NetworkPolicies: Sendable {
         }
         // A Pod that has just begun waits for the rules that are made for it.
         if let podNetwork {
-            let known = addresses.map(\.description).joined(separator: ", ")
-            for field in ["ip saddr", "ip daddr"] {
-                let stranger = addresses.isEmpty ? "" : " \(field) != { \(known) }"
-                lines.append("\(field) \(podNetwork)\(stranger) drop")
-            }
+            lines += ["ip saddr", "ip daddr"].map { dropStrangers($0, in: podNetwork) }
         }
         for direction in [PolicyDirection.egress, .ingress] {
             guard let chains = ways[direction] else { continue }
             lines.append("\(direction.ownField) vmap { \(chains.joined(separator: ", ")) }")
         }
         return lines
+    }
+
+    /// The way from a Pod to its own node, and so to the API and DNS, also through their Services.
+    private func input(egress: [String]?) -> [String] {
+        var lines: [String] = [
+            "type filter hook input priority filter; policy accept;",
+            "iifname != \"\(bridge)\" accept",
+            "ct state established,related accept",
+        ]
+        if let podNetwork { lines.append(dropStrangers("ip saddr", in: podNetwork)) }
+        guard let egress else { return lines }
+        // The node has a link-local address on the bridge, where its ports are open too.
+        lines.append("meta nfproto ipv6 drop")
+        let dns: ClusterDNSPeer = ClusterDNSPeer(podNetwork: podNetwork, namespaces: namespaces)
+        let clients: [PodTraits: [IPv4Address]] = Dictionary(
+            pods.local.map { ($0.value, [$0.key]) }, uniquingKeysWith: +)
+        for port in ClusterDNSPeer.traits.ports {
+            let allowed: [IPv4Address] = clients.filter { pod, _ in
+                policies(of: pod).flatMap { $0.egress ?? [] }.contains { dns.opens(port, by: $0) }
+            }.flatMap(\.value).sorted()
+            guard !allowed.isEmpty else { continue }
+            lines.append(
+                "ip saddr { \(allowed.map(\.description).joined(separator: ", ")) } "
+                    + "\(port.protocol.text.lowercased()) dport \(port.number) accept")
+        }
+        return lines + ["ip saddr vmap { \(egress.joined(separator: ", ")) }"]
+    }
+
+    private func dropStrangers(_ field: String, in podNetwork: IPv4Network) -> String {
+        let known: String = pods.local.keys.sorted().map(\.description).joined(separator: ", ")
+        return "\(field) \(podNetwork)\(known.isEmpty ? "" : " \(field) != { \(known) }") drop"
     }
 }

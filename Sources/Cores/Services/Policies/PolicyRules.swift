@@ -9,6 +9,8 @@ package struct PolicyRules: Sendable, Equatable {
     package internal(set) var chains: [String: [String]] = [:]
     /// Finds the chains of a packet; empty when the cluster has no policies.
     package internal(set) var forward: [String] = []
+    /// The same for a packet from a Pod to its own node.
+    package internal(set) var input: [String] = []
 
     /// Whether nobody has told the machine yet that its Store is current: rules of an earlier run
     /// are better than these.
@@ -105,12 +107,13 @@ extension PolicyRules {
         for (name, rules) in chains.sorted(by: { $0.key < $1.key }) where old.chains[name] == nil {
             lines += ["  chain \(name) {"] + rules.map { "    \($0)" } + ["  }"]
         }
-        let isSameWay = forward == old.forward
-        if !isSameWay {
-            lines += ["  chain forward {"] + forward.map { "    \($0)" } + ["  }"]
+        var flush: [String] = []
+        for (hook, rules, known) in [("forward", forward, old.forward), ("input", input, old.input)]
+        where rules != known {
+            lines += ["  chain \(hook) {"] + rules.map { "    \($0)" } + ["  }"]
+            if !old.isEmpty { flush.append("flush chain \(Self.table) \(hook)") }
         }
         guard !lines.isEmpty else { return [] }
-        let flush = isSameWay || old.isEmpty ? [] : ["flush chain \(Self.table) forward"]
         return flush + ["table \(Self.table) {"] + lines + ["}"]
     }
 
