@@ -113,7 +113,7 @@ extension JourneyTests {
             }
         }
 
-        @Test func `on another port, only Pods and nodes get forwarded names`() async throws {
+        @Test func `on another port, only Pods and nodes are served`() async throws {
             _ = try await cluster.deployProbes()
             try await withResolver {
                 try await withSettings(
@@ -126,18 +126,23 @@ extension JourneyTests {
                         #expect(try await shell(query, on: "machine-1") == "192.0.2.53")
                     }
                     try await expectResolverOnLAN()
-                    let outside = try await Command(arguments: [
-                        "dig", "-p", "5353", "@\(address)", "a.lan",
-                    ]).run()
-                    #expect(outside.output.contains("status: REFUSED"), "\(outside)")
-                    #expect(
-                        try await cluster.dig(node, ["-p", "5353", Self.name]) == ["10.96.0.1"])
+                    let questions = [
+                        ["a.lan"], [Self.name], ["+tcp", Self.name], ["-x", "10.96.0.1"],
+                        ["kubernetes.default"], ["missing.default.svc.cluster.local"],
+                    ]
+                    for question in questions {
+                        let outside = try await Command(
+                            arguments: ["dig", "-p", "5353", "@\(address)"] + question
+                        ).run()
+                        #expect(outside.output.contains("status: REFUSED"), "\(outside)")
+                        #expect(outside.output.contains("ANSWER: 0, AUTHORITY: 0"), "\(outside)")
+                    }
                     let metrics = try await cluster.kubectl(
                         "get", "--raw", "/metrics", through: node
                     ).lines
                     #expect(metrics.contains("podmesh_dns_cache_hits_total 1"))
                     #expect(
-                        metrics.contains(#"podmesh_dns_forwards_rejected_total{reason="client"} 1"#)
+                        metrics.contains(#"podmesh_dns_forwards_rejected_total{reason="client"} 6"#)
                     )
                 }
             }

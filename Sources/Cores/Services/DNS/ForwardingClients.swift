@@ -1,7 +1,7 @@
 package import Base
 
-/// The clients that may resolve names outside the cluster. A server that does so for everybody
-/// amplifies attacks on others (RFC 5358).
+/// The clients that DNS serves. The cluster's names and addresses are private, and a server that
+/// forwards for everybody amplifies attacks on others (RFC 5358).
 package struct ForwardingClients: Sendable {
     private let networks: [IPv4Network]
     /// The addresses of the nodes, which may be public.
@@ -20,7 +20,10 @@ package struct ForwardingClients: Sendable {
     }
 
     package func contains(_ client: String?) -> Bool {
-        guard let address = client.flatMap({ IPv4Address($0) }) else { return false }
-        return networks.contains { $0.contains(address) } || nodes.contains(address)
+        client.flatMap { IPv4Address($0) }.map(contains(address:)) ?? false
+    }
+
+    package func contains(address: IPv4Address) -> Bool {
+        networks.contains { $0.contains(address) } || nodes.contains(address)
     }
 }

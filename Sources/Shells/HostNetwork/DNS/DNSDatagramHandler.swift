@@ -13,7 +13,7 @@ final class DNSDatagramHandler: ChannelInboundHandler {
     private let server: DNSServer
     private var cache: DNSPacketCache = DNSPacketCache()
     /// What holds for the batch that is being read; nil between batches.
-    private var batch: (now: Instant, version: UInt64)?
+    private var batch: (now: Instant, version: UInt64, clients: ForwardingClients)?
     /// Responses are slices of this, so that a batch needs one allocation.
     private var output: ByteBuffer = ByteBuffer()
     private var responses: [(client: SocketAddress, length: Int)] = []
@@ -31,8 +31,10 @@ final class DNSDatagramHandler: ChannelInboundHandler {
             UnsafeRawPointer(address).loadUnaligned(fromByteOffset: 4, as: UInt32.self)
         }
         let client: IPv4Address = IPv4Address(number: number.bigEndian)
-        let (now, version): (Instant, UInt64) = batch ?? (.now, server.version)
-        batch = (now, version)
+        if batch == nil { batch = (.now, server.version, server.clients) }
+        guard let (now, version, clients) = batch, clients.contains(address: client) else {
+            return resolve(envelope, from: client, context)
+        }
         let start: Int = output.writerIndex
         let hit: (code: Int, isForwarded: Bool)? = envelope.data.withUnsafeReadableBytes { query in
             cache.respond(

@@ -83,7 +83,9 @@ package final class DNSServer: Sendable {
         zone.withLockedValue { $0.version } + state.withLockedValue { $0.clientsVersion }
     }
 
-    /// See ``DNSZone/respond(inPlace:)``.
+    var clients: ForwardingClients { state.withLockedValue { $0.clients } }
+
+    /// See ``DNSZone/respond(inPlace:)``. Only for ``clients``.
     func respond(inPlace message: inout [UInt8]) -> Bool {
         guard zone.withLockedValue({ $0.respond(inPlace: &message) }) else { return false }
         counts.withLockedValue { $0.responses[Int(message[3] & 0xF)] += 1 }
@@ -184,8 +186,10 @@ package final class DNSServer: Sendable {
             return
         }
         let limit = overStream ? Self.tcpBytesMax : query.payloadBytesMax
-        guard query.opcode == 0 else {
-            let refusal = DNSAnswer(code: .notImplemented, isAuthoritative: false)
+        let isServed: Bool = admit(client)
+        guard isServed, query.opcode == 0 else {
+            let refusal = DNSAnswer(
+                code: isServed ? .notImplemented : .refused, isAuthoritative: false)
             reply(DNSCodec.encode(refusal, to: query, bytesMax: limit), nil)
             return
         }
@@ -197,29 +201,24 @@ package final class DNSServer: Sendable {
             return hold { [self] in answer(bytes, from: client, overStream: overStream, send) }
         }
         guard case .forward = resolution else {
-            return respond(resolution, origin, to: query, from: client, limit: limit, reply)
+            return respond(resolution, origin, to: query, limit: limit, reply)
         }
-        @Sendable func conclude(
-            _ response: [UInt8]?, _ origin: DNSPacketCache.Origin?, or code: DNSResponseCode
-        ) {
+        @Sendable func conclude(_ response: [UInt8]?, _ origin: DNSPacketCache.Origin?) {
             let zone: DNSZone = self.zone.withLockedValue { $0 }
             if let local = zone.resolve(query.question, client: client, after: response) {
-                return respond(local, nil, to: query, from: client, limit: limit, reply)
+                return respond(local, nil, to: query, limit: limit, reply)
             }
-            let failure = DNSAnswer(code: code, isAuthoritative: false)
+            let failure = DNSAnswer(code: .serverFailure, isAuthoritative: false)
             reply(response ?? DNSCodec.encode(failure, to: query, bytesMax: limit), origin)
         }
-        guard admit(client) else { return conclude(nil, nil, or: .refused) }
         if let hit = forwarder.cached(query, bytesMax: limit) {
             origin.aging = hit.aging
-            return conclude(hit.response, origin, or: .serverFailure)
+            return conclude(hit.response, origin)
         }
-        forwarder.forward(query, overStream: overStream, bytesMax: limit) {
-            conclude($0, nil, or: .serverFailure)
-        }
+        forwarder.forward(query, overStream: overStream, bytesMax: limit) { conclude($0, nil) }
     }
 
-    /// Whether to forward a query of this client; counts those that are not.
+    /// Whether to serve this client; counts the queries of others.
     private func admit(_ client: String?) -> Bool {
         if state.withLockedValue({ $0.clients.contains(client) }) { return true }
         counts.withLockedValue { $0.rejectedClients += 1 }
@@ -251,7 +250,7 @@ package final class DNSServer: Sendable {
     /// What is still to be forwarded here has no upstream server.
     private func respond(
         _ resolution: DNSZone.Resolution, _ origin: DNSPacketCache.Origin?, to query: DNSQuery,
-        from client: String?, limit: Int, _ reply: @escaping Reply
+        limit: Int, _ reply: @escaping Reply
     ) {
         switch resolution {
         case .answer(let answer):
@@ -259,11 +258,6 @@ package final class DNSServer: Sendable {
                 answer.answers.count > 1 ? answer.rotated(by: .random(in: 0 ... .max)) : answer
             reply(DNSCodec.encode(turned, to: query, bytesMax: limit), origin)
         case .follow(let aliases, let target):
-            // Such a client follows the alias through a resolver of its own.
-            guard admit(client) else {
-                let answer = DNSAnswer(answers: aliases)
-                return reply(DNSCodec.encode(answer, to: query, bytesMax: limit), nil)
-            }
             forwarder.forwardWhole(target) { response in
                 let rest = DNSCodec.decodeAnswer(response ?? [])
                 let answer = DNSAnswer(code: rest.code, answers: aliases + rest.answers)
