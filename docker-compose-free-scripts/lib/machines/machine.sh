@@ -31,7 +31,9 @@ power_on() {
     pid_of "$1" >/dev/null && return 0
     folder=$state/machines/$1
     rm -f "$folder/pid" "$folder/plugged"
-    cp "$scripts/lib/machines/containerd.toml" "$folder/disk/etc/containerd/config.toml"
+    # machine-init puts the package's script drain-output there.
+    sed 's|/usr/bin/crun|/run/podmesh/runtimes/crun|' "$scripts/lib/machines/containerd.toml" \
+        >"$folder/disk/etc/containerd/config.toml"
     is_installed "$1" || cp "$configs/$1.yaml" "$folder/disk/etc/podmesh/config.yaml"
     sync_loop_disk "$folder/disk"
     remove_cgroup "$1"
