@@ -16,8 +16,7 @@ kubectl = Kubectl("default")
 
 
 def upload(pod, size):
-    # containerd closes stdin with stdout, so the shell must outlive the redirected command.
-    command = ["sh", "-c", f"echo started; sleep 1; md5sum >/sum-{size}; echo done"]
+    command = ["sh", "-c", f"echo started; sleep 1; md5sum >/sum-{size}"]
     query = urllib.parse.urlencode({"command": command, "stdin": 1, "stdout": 1}, doseq=True)
     certificate, key = server.session.cert
     socket = websocket.create_connection(

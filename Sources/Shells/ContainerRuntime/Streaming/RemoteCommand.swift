@@ -97,7 +97,7 @@ extension RuntimeClient {
 
 extension RemoteCommand {
     /// In the order in which the server expects the streams.
-    var channels: [RemoteCommandChannel] {
+    package var channels: [RemoteCommandChannel] {
         var channels: [RemoteCommandChannel] = [.error]
         if stdin { channels.append(.stdin) }
         if stdout { channels.append(.stdout) }

@@ -1,4 +1,4 @@
-/// The frames of SPDY/3.1 that a client of a container runtime's streaming server needs.
+/// The frames of SPDY/3.1 that sessions of exec, attach and port-forward need.
 ///
 /// Header blocks that arrive are not looked into: the server's replies say nothing of use.
 /// Windows are not kept, as no implementation of this server keeps them; the transport's own
@@ -49,8 +49,10 @@ package struct SPDYEncoder {
             return frame + bytes
         case .ping(let id):
             return Self.control(type: 6, Self.bytes(id))
+        case .synReply(let stream, false):
+            return Self.control(type: 2, Self.bytes(stream) + headerBlock([]))
         case .synReply, .rstStream, .goAway, .other:
-            preconditionFailure("a client does not send \(frame)")
+            preconditionFailure("podmesh does not send \(frame)")
         }
     }
 
@@ -88,13 +90,13 @@ package struct SPDYEncoder {
 package struct SPDYDecoder {
     package struct Malformed: Error {}
 
-    /// A frame's length has 24 bits; what these servers send is far smaller.
-    private static let frameBytesMax = 1 << 20
+    private let frameBytesMax: Int
 
     private var buffer: [UInt8] = []
     private var start = 0
 
-    package init() {}
+    /// - Parameter frameBytesMax: a frame's length has 24 bits, but servers send far smaller ones.
+    package init(frameBytesMax: Int = 1 << 20) { self.frameBytesMax = frameBytesMax }
 
     package mutating func feed(_ bytes: some Sequence<UInt8>) {
         if start > 0 {
@@ -109,7 +111,7 @@ package struct SPDYDecoder {
         guard let word = number(at: 0), let flagsAndLength = number(at: 4) else { return nil }
         let flags = UInt8(flagsAndLength >> 24)
         let length = Int(flagsAndLength & 0xFF_FFFF)
-        guard length <= Self.frameBytesMax else { throw Malformed() }
+        guard length <= frameBytesMax else { throw Malformed() }
         guard buffer.count - start >= 8 + length else { return nil }
         defer { start += 8 + length }
         if word & 0x8000_0000 == 0 {
@@ -120,11 +122,12 @@ package struct SPDYDecoder {
         let first = length >= 4 ? number(at: 8) : nil
         let second = length >= 8 ? number(at: 12) : nil
         switch (UInt16(word & 0xFFFF), first, second) {
+        case (1, let stream?, _): return .synStream(stream: stream, headers: [])
         case (2, let stream?, _): return .synReply(stream: stream, isLast: flags & 1 != 0)
         case (3, let stream?, let status?): return .rstStream(stream: stream, status: status)
         case (6, let id?, _): return .ping(id: id)
         case (7, _, _): return .goAway
-        case (2, _, _), (3, _, _), (6, _, _): throw Malformed()
+        case (1, _, _), (2, _, _), (3, _, _), (6, _, _): throw Malformed()
         case (let type, _, _): return .other(type: type)
         }
     }

@@ -20,23 +20,9 @@ struct CommandSession: Sendable {
 
     /// Runs until the command has ended, or the client has gone away, which cancels the task.
     func run(in runtime: RuntimeClient) async {
-        do {
-            try await runtime.remoteCommand(command) { output, input in
-                // An empty message tells the client that the session is open.
-                try await send(command.stdout ? .stdout : .error, [])
-                try await withThrowingTaskGroup(of: Void.self) { group in
-                    group.addTask { await carryInput(to: input) }
-                    while let (channel, bytes) = try await output.next() {
-                        try await send(channel, bytes)
-                    }
-                    group.cancelAll()
-                }
-            }
-        } catch is CancellationError {
-        } catch {
-            let fault = StatusError.internalFault("error executing command in container: \(error)")
-            try? await send(.error, fault.json.bytes)
-        }
+        // An empty message tells the client that the session is open.
+        try? await send(command.stdout ? .stdout : .error, [])
+        await runtime.carryReportingFaults(command, from: carryInput, to: send)
         socket.close()
     }
 
@@ -49,7 +35,7 @@ struct CommandSession: Sendable {
         }
     }
 
-    private func carryInput(to input: RemoteCommandInput) async {
+    private func carryInput(to input: any CommandInput) async {
         // If the command reads no more, its output and its end are still to come.
         try? await socket.source.pass { message in
             switch form.decode(message) {
@@ -66,4 +52,21 @@ struct CommandSession: Sendable {
 extension RemoteCommand {
     /// Whether it is an exec that reads its client's data, such as an upload.
     var isPiped: Bool { if case .exec = target { stdin && !tty } else { false } }
+}
+
+extension RuntimeClient {
+    /// Runs a session, and tells its client on the error channel what has gone wrong.
+    func carryReportingFaults(
+        _ command: RemoteCommand, from feed: @escaping RemoteCommand.Feed,
+        to sink: @escaping RemoteCommand.Sink
+    ) async {
+        do {
+            try await carry(command, from: feed, to: sink)
+        } catch {
+            guard !Task.isCancelled else { return }
+            let fault: StatusError = .internalFault(
+                "error executing command in container: \(error)")
+            try? await sink(.error, fault.json.bytes)
+        }
+    }
 }

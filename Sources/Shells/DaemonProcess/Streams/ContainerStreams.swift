@@ -112,6 +112,17 @@ struct ContainerStreams: Sendable {
     }
 
     private func run(_ command: RemoteCommand, for client: DaemonShell.ClientExchange) {
+        let grace: Duration = command.isPiped ? CommandSession.inputGrace : .zero
+        if Self.wantsSPDY(client), command.readsData {
+            guard let name = Self.choose(from: Self.spdyProtocols, for: client) else {
+                return refuseUpgrade(client.exchange)
+            }
+            return serve(client.exchange, grace: grace) { [runtime] exchange, source in
+                try await Self.upgradeToSPDY(exchange, protocol: name, into: source)
+                await SPDYCommandSession(command, protocol: name, exchange.channel)
+                    .run(from: source, in: runtime)
+            }
+        }
         if Self.wantsSPDY(client) {
             spliceSPDY(client, protocols: Self.spdyProtocols) { [runtime] name, body in
                 try await runtime.tunnel(
@@ -124,7 +135,6 @@ struct ContainerStreams: Sendable {
             unnamed: CommandProtocol.oldest.name)
         guard let agreement else { return refuseUpgrade(client.exchange) }
         let form = CommandProtocol.named(agreement.name)
-        let grace: Duration = command.isPiped ? CommandSession.inputGrace : .zero
         serve(client.exchange, grace: grace) { [runtime] exchange, source in
             let socket = try await WebSocketConnection.upgrade(
                 exchange, by: agreement, into: source, isText: form.isBase64)
@@ -221,6 +231,25 @@ struct ContainerStreams: Sendable {
         client.request.header("upgrade")?.lowercased() == "spdy/3.1"
     }
 
+    private static func choose(from protocols: [String], for client: DaemonShell.ClientExchange)
+        -> String?
+    {
+        let offered = client.request.head.headers[canonicalForm: "x-stream-protocol-version"]
+            .map(String.init)
+        // A client that names none speaks the oldest, as with Kubernetes.
+        return protocols.first(where: offered.contains) ?? (offered.isEmpty ? protocols.last : nil)
+    }
+
+    private static func upgradeToSPDY(
+        _ exchange: HTTPExchange, protocol name: String, into source: ByteSource
+    ) async throws {
+        try await exchange.upgraded(headers: [
+            ("upgrade", "SPDY/3.1"), ("x-stream-protocol-version", name),
+        ]) { channel in
+            try channel.pipeline.syncOperations.addHandler(ByteStreamHandler(source: source))
+        }
+    }
+
     typealias TunnelBody = @Sendable (inout TunnelReader, TunnelWriter) async throws -> Void
 
     /// The runtime's streaming server speaks SPDY itself: the client's bytes go there as they are.
@@ -230,20 +259,12 @@ struct ContainerStreams: Sendable {
         _ client: DaemonShell.ClientExchange, protocols: [String],
         _ open: @escaping @Sendable (_ protocol: String, @escaping TunnelBody) async throws -> Void
     ) {
-        let offered = client.request.head.headers[canonicalForm: "x-stream-protocol-version"]
-            .map(String.init)
-        // A client that names none speaks the oldest, as with Kubernetes.
-        guard let chosen = protocols.first(where: offered.contains)
-            ?? (offered.isEmpty ? protocols.last : nil)
-        else { return refuseUpgrade(client.exchange) }
+        guard let chosen = Self.choose(from: protocols, for: client) else {
+            return refuseUpgrade(client.exchange)
+        }
         serve(client.exchange) { exchange, source in
             try await open(chosen) { reader, writer in
-                try await exchange.upgraded(headers: [
-                    ("upgrade", "SPDY/3.1"), ("x-stream-protocol-version", chosen),
-                ]) { channel in
-                    try channel.pipeline.syncOperations.addHandler(
-                        ByteStreamHandler(source: source))
-                }
+                try await Self.upgradeToSPDY(exchange, protocol: chosen, into: source)
                 let channel = exchange.channel
                 try? await SPDYSplice.run(source, &reader, writer) {
                     try await channel.writeAndFlush(channel.allocator.buffer(bytes: $0)).get()
