@@ -31,7 +31,7 @@ import Testing
             requestheader-uid-headers requestheader-username-headers
             """
         ),
-        ("PullCredentials", "Docker config JSON", "auths auth password"),
+        ("PullCredentials", "Docker config JSON", "auth password"),
         ("PodOrigin", "an annotation's JSON", "pod node digests reportedDigests"),
         ("FailoverForecast", "its own JSON", "workload workloads class outcome keepsQuorum"),
         ("PodResources", "cgroup files", "memory.oom.group memory.swap.max"),

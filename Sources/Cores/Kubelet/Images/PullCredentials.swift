@@ -52,22 +52,28 @@ package enum PullCredentials {
         func document(_ key: String) -> JSON? {
             secret["data"]?[key]?.string.flatMap(Base64.decode).flatMap { try? JSON(parsing: $0) }
         }
-        let servers = document(".dockerconfigjson")?["auths"]?.object
+        let servers = member("auths", of: document(".dockerconfigjson"))?.object
             ?? document(".dockercfg")?.object
         return (servers ?? JSONObject([])).map { ($0.name, $0.value) }
     }
 
+    /// Go reads a field's name in any letter case.
+    private static func member(_ name: String, of json: JSON?) -> JSON? {
+        json?.object?.reversed().first { $0.name.lowercased() == name }?.value
+    }
+
+    /// As in Kubernetes, `auth` wins, and its padding is optional. An entry without a login, as a
+    /// credential helper leaves it, must not replace the node's own.
     private static func credential(_ login: JSON, _ server: String) -> RegistryCredential? {
-        if let user = login["username"]?.string, let password = login["password"]?.string {
-            return RegistryCredential(username: user, password: password, serverAddress: server)
-        }
-        guard let pair = login["auth"]?.string.flatMap(Base64.decode) else { return nil }
-        let text = String(decoding: pair, as: UTF8.self)
-        let parts = text.splitBytes(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-        guard parts.count == 2, let user = parts.first, let password = parts.last
-        else { return nil }
-        return RegistryCredential(
-            username: String(user), password: String(password), serverAddress: server)
+        func text(_ name: String) -> String { member(name, of: login)?.string ?? "" }
+        let digits = text("auth").filter { !$0.isWhitespace }
+        let pair = Base64.decode(digits + String(repeating: "=", count: -digits.utf8.count & 3))
+        var parts = String(decoding: pair ?? [], as: UTF8.self)
+            .splitBytes(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+            .map(String.init)
+        if parts.count != 2 { parts = [text("username"), text("password")] }
+        guard parts != ["", ""] else { return nil }
+        return RegistryCredential(username: parts[0], password: parts[1], serverAddress: server)
     }
 
     /// What an image reference asks of a registry (`pkg/credentialprovider/keyring.go`).
@@ -75,6 +81,8 @@ package enum PullCredentials {
         let host: [Substring]
         let port: Substring
         let path: Substring
+
+        private static let hubHosts: [[Substring]] = [["docker", "io"], ["index", "docker", "io"]]
 
         /// The part before the first slash names a host when it has a dot or a colon; without one
         /// the image is in Docker's own registry.
@@ -87,7 +95,7 @@ package enum PullCredentials {
 
         private init(server: Substring) {
             let address = server.prefix(beforeByte: "/")
-            host = address.prefix(beforeByte: ":").splitBytes(separator: ".")
+            host = address.prefix(beforeByte: ":").lowercased().splitBytes(separator: ".")
             port = address.suffix(fromByte: ":")
             path = server.suffix(fromByte: "/")
         }
@@ -104,12 +112,11 @@ package enum PullCredentials {
                 rest = rest.dropLastBytes(suffix.utf8.count)
                 break
             }
-            if rest.hasBytePrefix("index.docker.io") {
-                rest = rest.dropFirstBytes("index.".utf8.count)
-            }
             let other = Target(server: rest)
-            guard other.port == port, other.host.count == host.count,
-                zip(other.host, host).allSatisfy({ Self.matches($0, $1) }),
+            let isHub = [host, other.host].allSatisfy(Self.hubHosts.contains)
+            guard other.port == port,
+                isHub || other.host.count == host.count
+                    && zip(other.host, host).allSatisfy({ Self.matches($0, $1) }),
                 path.hasBytePrefix(other.path)
             else { return nil }
             return other.path.count
