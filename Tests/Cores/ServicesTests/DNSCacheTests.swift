@@ -65,6 +65,36 @@ private enum Wire {
         #expect(UpstreamQuery(Wire.query("WwW.example.COM", id: 9)) == UpstreamQuery(Wire.query()))
     }
 
+    private static let node: [UInt8] = [192, 0, 2, 5]
+    private static let loopback = Wire.record(1, ttl: 0, [127, 0, 1, 1])
+    private static let own = Wire.record(1, ttl: 0, node)
+    /// With nil, the response stays as it is.
+    private static let madeUp: [(name: String, flags: UInt8, [[UInt8]], [[UInt8]]?)] = [
+        ("node1", 0x85, [loopback], [own]),
+        ("node1.local", 0x85, [Wire.record(1, ttl: 0, [10, 244, 1, 1]), own], [own]),
+        ("node1", 0x85, [Wire.record(28, ttl: 0, [0xFE, 0x80] + Array(1...14))], []),
+        ("node1", 0x85, [Wire.record(28, ttl: 0, Array(repeating: 0, count: 15) + [1])], []),
+        ("nas", 0x85, [Wire.address(ttl: 0)], nil),
+        ("a.LocalHost", 0x85, [loopback], nil),
+        ("localhost.localdomain", 0x85, [loopback], nil),
+        ("forwarded.example", 0x81, [loopback], nil),
+        ("2.0.0.127.blocklist.example", 0x85, [Wire.record(1, ttl: 60, [127, 0, 0, 2])], nil),
+    ]
+
+    @Test(arguments: madeUp)
+    func `what the node's resolver says of its own machine becomes the node's address`(
+        name: String, flags: UInt8, answers: [[UInt8]], expected: [[UInt8]]?
+    ) throws {
+        var query = Wire.query(name, id: 0x0102)
+        query.hasOPT = true
+        func message(_ answers: [[UInt8]]) -> [UInt8] {
+            Wire.message(flags: [flags, 0x80], name: name, answers, additional: [Wire.opt()])
+        }
+        let response = try UpstreamResponse(message(answers), to: Wire.sent(query))
+            .forOtherHosts(than: try #require(IPv4Address("192.0.2.5")), to: Wire.sent(query))
+        #expect(response.bytes(for: query, bytesMax: 512) == message(expected ?? answers))
+    }
+
     private static let mismatches: [(String, [UInt8])] = [
         ("nothing", []),
         ("another ID", Wire.message(id: [1, 3])),

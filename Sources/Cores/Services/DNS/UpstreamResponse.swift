@@ -93,6 +93,43 @@ package struct UpstreamResponse: Sendable {
         if query.hasOPT { message.appendOPT(wantsSignatures: query.wantsSignatures) }
     }
 
+    /// What a resolver on the node itself has responded, as it holds for Pods and other machines.
+    ///
+    /// For the node's name and those in its `/etc/hosts`, systemd-resolved and dnsmasq make up
+    /// authoritative records with a TTL of zero. A loopback address there means the node, and so
+    /// does the list of all its interfaces' addresses. `localhost` is each client's own (RFC 6761).
+    package func forOtherHosts(than node: IPv4Address, to sent: [UInt8]) -> UpstreamResponse {
+        let records: [(type: DNSType, data: [UInt8])] =
+            timeToLiveOffsets.prefix(Int(bytes.integer(at: 6))).map(Int.init).map { offset in
+                let data: ArraySlice<UInt8> =
+                    bytes[(offset + 6)...].prefix(Int(bytes.integer(at: offset + 4)))
+                return (DNSType(rawValue: bytes.integer(at: offset - 4)), Array(data))
+            }
+        let name: [UInt8] = bytes[DNSCodec.headerBytes..<questionEnd - 4].map(Self.lowercased)
+        let isLocalhost: Bool = ["\u{9}localhost\0", "\u{9}localhost\u{B}localdomain\0"]
+            .contains { name.suffix($0.utf8.count).elementsEqual($0.utf8) }
+        guard bytes[2] & 0x04 != 0, isConclusive, !isLocalhost,
+            timeToLiveOffsets.allSatisfy({ bytes.timeToLive(at: Int($0)) == 0 }),
+            records.allSatisfy({ $0.type == .a || $0.type == .aaaa }),
+            records.contains(where: { Self.isLocal($0.data, to: node) })
+        else { return self }
+        var message: [UInt8] = sent
+        message.setInteger(bytes.integer(at: 2), at: 2)
+        // The node has no IPv6 address for Pods.
+        if records.contains(where: { $0.type == .a }) {
+            let record: [UInt8] = [0xC0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4] + node.octets
+            message.insert(contentsOf: record, at: questionEnd)
+            message.setInteger(1, at: 6)
+        }
+        return (try? UpstreamResponse(message, to: sent)) ?? self
+    }
+
+    /// Whether an address is the node's, a loopback address, or a link-local one of IPv6.
+    private static func isLocal(_ address: [UInt8], to node: IPv4Address) -> Bool {
+        guard address.count == 16 else { return address.first == 127 || address == node.octets }
+        return address.starts(with: [0xFE, 0x80]) || address.drop { $0 == 0 } == [1]
+    }
+
     // MARK: Reading
 
     private var code: DNSResponseCode? { DNSResponseCode(rawValue: bytes[3] & 0xF) }

@@ -120,7 +120,12 @@ final class DNSForwarder: Sendable {
             to: server, overStream: request.overStream,
             bypassingRedirect: address == settings.redirectedAddress
         ).whenComplete { [self] result in
-            let response = try? result.get()
+            var response = try? result.get()
+            if let node = settings.redirectedAddress.flatMap({ IPv4Address($0) }),
+                address.hasBytePrefix("127.") || address == settings.redirectedAddress
+            {
+                response = response?.forOtherHosts(than: node, to: message)
+            }
             if !request.overStream {
                 state.withLockedValue {
                     $0.servers[domain]?.note(address, hasAnswered: response != nil, at: .now)
