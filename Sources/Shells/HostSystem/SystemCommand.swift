@@ -5,6 +5,14 @@ import Synchronization
 
 /// Runs a program of the system and reads what it says.
 package enum SystemCommand {
+    package static let timeoutProgram: String = timeoutProgram(in: "/usr/bin")
+
+    /// Before version 0.10, uutils' `timeout` notices a program's end only every 100 ms. Ubuntu,
+    /// which has that one, also has GNU's under another name.
+    package static func timeoutProgram(in directory: String) -> String {
+        "\(directory)/\(access("\(directory)/gnutimeout", X_OK) == 0 ? "gnutimeout" : "timeout")"
+    }
+
     /// The output on success; otherwise an error with what the program wrote to its standard error.
     ///
     /// - Parameter limit: a program that takes longer is ended, with those that it has started.
@@ -20,7 +28,7 @@ package enum SystemCommand {
             throw .system("run \(program)", EMFILE)
         }
         let process: Int32 = try Spawn(
-            program: "/usr/bin/timeout",
+            program: timeoutProgram,
             arguments: ["timeout", "--verbose", "--kill-after=5", "\(limit.seconds)", program]
                 + arguments,
             environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" }

@@ -1,5 +1,6 @@
 import Base
 import HostSystem
+import TestSupport
 import Testing
 
 @Suite struct SystemCommandTests {
@@ -13,6 +14,13 @@ import Testing
             try SystemCommand.run("sh", ["-c", "echo no such table >&2; exit 1"])
         }
         #expect(error.underlying == "no such table")
+    }
+
+    @Test func `GNU's timeout is preferred where it stands beside another`() throws {
+        let folder = try TestFolder()
+        #expect(SystemCommand.timeoutProgram(in: folder.path) == "\(folder.path)/timeout")
+        try SystemCommand.run("ln", ["-s", "/bin/true", "\(folder.path)/gnutimeout"])
+        #expect(SystemCommand.timeoutProgram(in: folder.path) == "\(folder.path)/gnutimeout")
     }
 
     @Test func `one that hangs is ended`() throws {

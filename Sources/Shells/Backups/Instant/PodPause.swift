@@ -15,7 +15,7 @@ struct PodPause {
     private static let script: String = """
         trap '' HUP INT TERM
         for file; do echo $FROZEN >"$file"; done
-        timeout --signal KILL "$0" cat
+        \(SystemCommand.timeoutProgram) --signal KILL "$0" cat
         for file; do echo $THAWED >"$file"; done
         """
 
