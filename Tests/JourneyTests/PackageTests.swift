@@ -35,6 +35,7 @@ extension JourneyTests {
                 (cd .build/packages && sha256sum --check SHA256SUMS)
                 dpkg-deb --extract .build/packages/*.deb \(Self.unpacked)
                 tar --extract --gzip --file .build/packages/*.tar.gz --directory \(Self.unpacked)
+                test -z "$(dpkg-deb --field .build/packages/*.deb Depends | grep sodium)"
                 cmp \(podmesh) \(Self.unpacked)/podmesh-*/bin/podmesh
                 docker-compose-free-scripts/kill machine-3
                 PODMESH_RUNTIME=$PWD/.build/newer-runtime start machine-3

@@ -25,7 +25,7 @@ fetch_sysroot() {
     start_apt trixie:arm64 "$sysroot"
     download_with_dependencies libc6-dev libstdc++-14-dev libsodium-dev zlib1g-dev
     mkdir -p "$toolchain/libraries"
-    for library in libc6 libgcc-s1 libstdc++6 libsodium23 zlib1g; do
+    for library in libc6 libgcc-s1 libstdc++6 zlib1g; do
         dpkg-deb --raw-extract "$sysroot/apt/archives/$library"_*.deb \
             "$toolchain/libraries/$library"
     done

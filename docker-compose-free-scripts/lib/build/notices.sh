@@ -40,5 +40,6 @@ collect_notices() {
     # These come without their licences, which Debian's packages of them have.
     notice "ICU, in Foundation" /usr/share/doc/icu-devtools/copyright
     notice "LibYAML, in Yams" /usr/share/doc/libyaml-0-2/copyright
+    notice libsodium "${sysroot:-}"/usr/share/doc/libsodium-dev/copyright
     notice "The GNU C Library, in the pause image" "${sysroot:-}"/usr/share/doc/libc6/copyright
 }
