@@ -19,6 +19,9 @@ extension KubeletCore {
         if let request = warmer.cancellation(disk, arePodsPulling: queue.hasPulls, at: now) {
             out.append(.runtime(tickets.next(), request))
         }
+        if let request = warmer.discard(disk, present: node.images) {
+            out.append(.runtime(tickets.next(), request))
+        }
         guard warmer.pull == nil, !queue.hasPulls, disk.capacityBytes > 0, shutdown == nil,
             images.listing == nil, images.removing.isEmpty, node.isReady,
             node.document?.isReady == true

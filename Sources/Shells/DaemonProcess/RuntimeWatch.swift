@@ -62,6 +62,7 @@ struct RuntimeWatch: Sendable {
                 (isReady, message) = (false, failure)
             }
             if isReady, sandboxWatch == nil {
+                try? await shell.runtime.discardPartialPulls()
                 await importImages(&reported)
                 sandboxWatch = Task { await watchSandboxImage() }
             }

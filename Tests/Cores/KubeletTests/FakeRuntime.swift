@@ -151,8 +151,8 @@ struct FakeRuntime {
             if let inspectError { return .failure(inspectError) }
             let name = images.first { $0 == image || self.image($0).repoDigests == [image] }
             return .success(.image(name.map(self.image)))
-        case .cancelWarmImage:
-            trace.append("cancel")
+        case .cancelWarmImage, .discardPartialPulls:
+            trace.append(request == .discardPartialPulls ? "discard" : "cancel")
             return .success(.done)
         case .pullImage(let image, let credentials), .warmImage(_, let image, let credentials):
             if let pullError { return .failure(pullError) }

@@ -80,6 +80,21 @@ import Testing
         #expect(world.runtime.trace.contains("cancel"))
     }
 
+    @Test(arguments: ["nothing", "disk", "list"])
+    func `what a cancelled pull has fetched stays while it is wanted and has room`(change: String) {
+        let world = world()
+        world.runtime.pullLatency = .minutes(1)
+        list([Self.app], in: world)
+        start(Self.other, in: world)
+        world.runtime.pullError = RuntimeError(.other, "context canceled")
+        world.run(for: .seconds(57))
+        #expect(!world.runtime.trace.contains("discard"))
+        if change == "disk" { setDisk(free: 16, of: world) }
+        if change == "list" { list([], in: world) }
+        world.run(for: .minutes(2))
+        #expect(world.runtime.trace.contains("discard") == (change != "nothing"))
+    }
+
     @Test func `a failed pull is reported and repeated`() {
         let world = world()
         world.runtime.pullError = Self.timeout

@@ -8,6 +8,7 @@ import Objects
 /// 1. One pull runs at a time, and it is cancelled when a Pod needs the registry.
 /// 2. A pull begins only if its estimate fits the budget and leaves the disk clear of pressure.
 /// 3. It removes only images that it has pulled itself, and that no Pod has used since.
+/// 4. What a cancelled pull has fetched stays only while it is wanted and the disk has room.
 struct ImageWarmer: Sendable {
     /// What the warmer sees of the kubelet.
     struct View {
@@ -48,6 +49,8 @@ struct ImageWarmer: Sendable {
     private var pauses: [String: Instant] = [:]
     /// When each image that it has pulled was last wanted, by ID.
     private var owned: [String: Instant] = [:]
+    /// The images of which the runtime keeps a part.
+    private var partial: Set<String> = []
     /// What was pulled since the disk was last measured.
     private var unmeasuredBytes: Int64 = 0
 
@@ -86,6 +89,11 @@ struct ImageWarmer: Sendable {
     mutating func onFinished(adding id: String?, at now: Instant) {
         guard let pull = pull.take() else { return }
         (deadline, isStale) = (nil, true)
+        if pull.isCancelled {
+            partial.insert(pull.image.reference)
+        } else {
+            partial.remove(pull.image.reference)
+        }
         if let id {
             owned[id] = now
             unmeasuredBytes += pull.image.diskBytes
@@ -106,6 +114,21 @@ struct ImageWarmer: Sendable {
         if !isInTheWay, headroom(disk) >= 0 { return nil }
         pull?.isCancelled = true
         return .cancelWarmImage(number: running.ticket.number)
+    }
+
+    /// Returns the request that frees the parts of images, if they must go now.
+    mutating func discard(_ disk: MachineStatistics.FileSystem, present: [ImageState])
+        -> RuntimeRequest?
+    {
+        guard !partial.isEmpty, pull == nil else { return nil }
+        // A Pod's own pull may have completed the image.
+        let isNeeded: Bool = wanted.contains { image in
+            partial.contains(image.reference)
+                && !present.contains { image.names.allSatisfy($0.isListed) }
+        }
+        guard !isNeeded || headroom(disk) < 0 else { return nil }
+        partial = []
+        return .discardPartialPulls
     }
 
     /// What can be written before the disk comes near to pressure.

@@ -23,8 +23,11 @@ package enum RuntimeRequest: Sendable, Equatable {
     case pullImage(image: String, credentials: [RegistryCredential])
     /// The same in the background. Numbers ascend, and one such pull runs at a time.
     indirect case warmImage(number: UInt64, image: String, credentials: [RegistryCredential])
-    /// Makes that pull fail, also if it has not begun → `.done`.
+    /// Makes that pull fail, also if it has not begun → `.done`. The next pull of its image
+    /// continues from there.
     case cancelWarmImage(number: UInt64)
+    /// Frees what cancelled pulls have fetched → `.done`.
+    case discardPartialPulls
 
     /// `ListImages` → `.images`.
     case listImages
@@ -91,12 +94,12 @@ package enum RuntimeRequest: Sendable, Equatable {
     /// `GetPreferredAllocation` of a device plugin → `.devices`.
     case preferredDevices(socket: String, among: [String], count: Int)
 
-    /// After this time the shell gives up and answers ``RuntimeError/Code/deadline``.
+    /// After this time the shell gives up and answers ``RuntimeError/Code/deadline``. For a pull,
+    /// it counts from its last progress.
     package var timeout: Span {
         switch self {
         case .runSandbox: .minutes(4)
-        case .pullImage: .minutes(30)
-        case .warmImage: .minutes(180)
+        case .pullImage, .warmImage: .minutes(30)
         case .stopContainer(_, let grace): .minutes(2) + .seconds(max(0, grace))
         case .execSync(_, _, let timeout), .tcpConnect(_, _, let timeout),
             .grpcHealth(_, _, _, let timeout):

@@ -21,32 +21,6 @@ extension RuntimeClient {
         }
     }
 
-    /// The registry's last word, when it takes none of the logins.
-    func pullImage(
-        _ image: String, _ credentials: [RegistryCredential], _ options: CallOptions
-    ) async throws -> ImageState? {
-        for credential in credentials.dropLast() {
-            if let pulled = try? await pull(image, credential, options) { return pulled }
-        }
-        return try await pull(image, credentials.last, options)
-    }
-
-    private func pull(
-        _ image: String, _ credential: RegistryCredential?, _ options: CallOptions
-    ) async throws -> ImageState? {
-        let pulled = try await images.pullImage(
-            .with {
-                $0.image.image = image
-                if let credential {
-                    // Without the server, as Kubernetes sends it: the runtime would take it for a
-                    // URL, and for the one host that it asks, which Docker's registry is not.
-                    $0.auth.username = credential.username
-                    $0.auth.password = credential.password
-                }
-            }, options: options)
-        return try await imageStatus(pulled.imageRef, named: image, options)
-    }
-
     func listImages(_ options: CallOptions) async throws -> [ImageState] {
         let answer = try await connection.call(
             "runtime.v1.ImageService", "ListImages", WireMessage(), options)

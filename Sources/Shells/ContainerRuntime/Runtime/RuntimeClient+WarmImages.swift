@@ -1,4 +1,4 @@
-import GRPCCore
+import Base
 import Kubelet
 import NIOConcurrencyHelpers
 
@@ -16,10 +16,10 @@ struct WarmPull {
 extension RuntimeClient {
     func warmImage(
         _ number: UInt64, _ image: String, _ credentials: [RegistryCredential],
-        _ options: CallOptions
+        _ stallLimit: Span
     ) async throws -> ImageState? {
         let task: Task<ImageState?, any Error> = Task {
-            try await pullImage(image, credentials, options)
+            try await pullImage(image, credentials, stallLimit: stallLimit, isResumable: true)
         }
         warmPull.withLockedValue { pull in
             pull.running = (number, task)

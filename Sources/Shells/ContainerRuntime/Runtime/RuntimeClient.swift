@@ -25,6 +25,8 @@ package final class RuntimeClient: Sendable {
     /// The name of its pause image, once known.
     let sandboxImage: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
     let warmPull: NIOLockedValueBox<WarmPull> = NIOLockedValueBox(WarmPull())
+    /// The IDs of those whose pulls are under way.
+    let pullLeases: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
     let durableImages: NIOLockedValueBox<DurableImages?> = NIOLockedValueBox(nil)
     package let probeGate: ProbeGate = ProbeGate()
     private let logRotator: LogRotator = LogRotator()
@@ -165,7 +167,7 @@ package final class RuntimeClient: Sendable {
             .rotateLogs, .readVolumeFile, .cancelWarmImage:
             .look
         case .runSandbox, .removeSandbox, .createContainer, .startContainer, .removeContainer,
-            .removeImage, .updateResources:
+            .removeImage, .updateResources, .discardPartialPulls:
             .build
         case .execSync(_, _, let timeout): timeout > longestCommand ? .wait : .command
         case .stopSandbox, .stopContainer, .signalContainer, .httpGet, .tcpConnect, .grpcHealth,
@@ -189,10 +191,11 @@ package final class RuntimeClient: Sendable {
         case .removeSandbox(let id): try await removeSandbox(id, options)
         case .imageStatus(let image): return .image(try await imageStatus(image, options))
         case .warmImage(let number, let image, let credentials):
-            return .image(try await warmImage(number, image, credentials, options))
+            return .image(try await warmImage(number, image, credentials, request.timeout))
         case .cancelWarmImage(let number): cancelWarmImage(number)
+        case .discardPartialPulls: try await discardPartialPulls()
         case .pullImage(let image, let credentials):
-            return .image(try await pullImage(image, credentials, options))
+            return .image(try await pullImage(image, credentials, stallLimit: request.timeout))
         case .createContainer(let id, let container, let sandbox):
             return .container(id: try await createContainer(container, in: id, sandbox, options))
         case .startContainer(let id, let before):

@@ -1,3 +1,4 @@
+import Base
 import GRPCCore
 package import HostSystem
 import Kubelet
@@ -36,7 +37,7 @@ package struct SandboxImage: Sendable {
                     try ImageArchives.importArchive(Self.bundledArchive, into: runtime)
                 }
             } else {
-                _ = try await runtime.pullImage(name, [], .within(.now + .seconds(60)))
+                _ = try await runtime.pullImage(name, [], stallLimit: .seconds(60))
             }
             try await runtime.durableImages.withLockedValue { $0 }?.syncNewLayers()
         } catch {

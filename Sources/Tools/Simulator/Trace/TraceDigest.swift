@@ -113,7 +113,8 @@ enum TraceDigest {
             digest.mix(image)
         case .listState, .execSync, .httpGet, .tcpConnect, .prepare, .removePodDirectory,
             .readTail, .grpcHealth, .listImages, .statistics, .rotateLogs, .readVolumeFile,
-            .mountImage, .configureCgroups, .csi, .cancelWarmImage, .preferredDevices:
+            .mountImage, .configureCgroups, .csi, .cancelWarmImage, .preferredDevices,
+            .discardPartialPulls:
             digest.mix(2)
         }
     }

@@ -162,7 +162,8 @@ package struct VirtualRuntime: Sendable {
                 containers[container.state.id] = nil
             }
             return .success(.done)
-        case .imageStatus, .pullImage, .warmImage, .cancelWarmImage, .listImages, .removeImage:
+        case .imageStatus, .pullImage, .warmImage, .cancelWarmImage, .listImages, .removeImage,
+            .discardPartialPulls:
             return images.perform(request, knobs)
         case .createContainer(let sandbox, let wanted, _):
             return create(wanted, in: sandbox, wall, knobs, &random)
@@ -333,7 +334,8 @@ package struct VirtualRuntime: Sendable {
             true
         case .imageStatus, .containerStatus, .listState, .execSync, .httpGet, .tcpConnect,
             .grpcHealth, .readTail, .listImages, .removeImage, .statistics,
-            .rotateLogs, .readVolumeFile, .configureCgroups, .cancelWarmImage, .preferredDevices:
+            .rotateLogs, .readVolumeFile, .configureCgroups, .cancelWarmImage, .preferredDevices,
+            .discardPartialPulls:
             false
         }
     }
