@@ -244,7 +244,61 @@ extension JourneyTests {
             try await restartRuntime(withRegistries: "mirror: {}")
             try await cluster.administer(
                 "machine-2", "podmesh validate", failingWith: "registries.yaml:1:1: unknown field")
+            try await cluster.onHost("stop machine-2; start machine-2")
             try await startPod("path", image: "path.test/busybox", place)
+            try await cluster.administer(
+                "machine-2",
+                """
+                podmesh doctor | grep 'registries.yaml:1:1: .* last valid version stays in use'
+                mv podmesh/last-valid/registries.yaml .
+                timeout 20 podmesh containerd 2>&1 | grep 'no valid version of registries.yaml'
+                mv registries.yaml /etc/podmesh
+                """)
+        }
+
+        @Test func `a name that the host's resolver takes for loopback is the node`() async throws {
+            try await cluster.administer(
+                "machine-1",
+                """
+                printf '127.0.1.1 mine.lan\\n192.0.2.20 nas.lan\\n' >/run/hosts
+                dnsmasq --conf-file=/dev/null --no-resolv --bind-interfaces --no-hosts \
+                    --addn-hosts=/run/hosts --listen-address=127.0.0.53 --pid-file=/run/dnsmasq.pid
+                echo 'nameserver 127.0.0.53' >/run/resolv.conf
+                mount --bind /run/resolv.conf /etc/resolv.conf
+                """)
+            try await eventually("the host's resolver is asked") {
+                try await cluster.dig("machine-1", ["nas.lan"]) == ["192.0.2.20"]
+            }
+            let found = try await cluster.exec("on-server", "nslookup", "-type=a", "mine.lan")
+            #expect(found.output.contains("mine.lan\nAddress: \(network).11\n"), "\(found)")
+            try await cluster.administer(
+                "machine-1", "umount /etc/resolv.conf; kill $(cat /run/dnsmasq.pid)")
+        }
+
+        @Test func `an upgrade of containerd takes effect, and restarts no container`() async throws
+        {
+            let place = "nodeName: machine-2"
+            try await startPod("older", place)
+            let sleepers = "pgrep --full '^sleep 1h'"
+            let before = try await cluster.administer("machine-2", sleepers)
+            try await cluster.administer(
+                "machine-2",
+                """
+                cp --remove-destination \(cluster.root)/.build/newer-runtime/usr/bin/containerd* \
+                    /usr/bin
+                """)
+            try await eventually("the new containerd runs") {
+                try await cluster.shell(
+                    "machine-2", "ctr --address /run/podmesh/containerd/containerd.sock version"
+                ).output.contains(/Server:\s+Version:\s+v?2\./)
+            }
+            try await startPod("newer", place)
+            let after = try await cluster.administer("machine-2", sleepers)
+            #expect(Set(before.split(separator: "\n")).isSubset(of: after.split(separator: "\n")))
+            try await cluster.administer(
+                "machine-2", "test $(ps -o nice= -p $(pgrep --newest --full '^sleep 1h')) -ge 0")
+            try await cluster.onHost(
+                "kubectl exec older -- true; kubectl delete pod older --timeout 60s")
         }
     }
 }

@@ -46,14 +46,27 @@ package struct ProxyEnvironment: Sendable, Equatable {
         return all.merging(all.map { ($0.lowercased(), $1) }) { $1 }
     }
 
-    /// Gives this process those of the file, or else completes its own. A mistake is only reported.
-    package static func apply(for node: MachineConfiguration) {
-        let file: ProxyFile = ProxyFile(path)
-        for mistake in file.mistakes {
-            try? FileHandle.standardError.write(contentsOf: Data("\(mistake)\n".utf8))
+    /// Those of the node's file, or of its last valid version.
+    package init(lastValidOf node: MachineConfiguration, path: String = path) throws {
+        self = try LastValidFiles(dataDirectory: node.dataDirectory)
+            .read(path, with: Self.init(contentsOf:))
+    }
+
+    /// The same for the daemon, which must run nevertheless. Without a valid version, the requests
+    /// of its programs fail instead of bypassing the proxy: no name ends in `.invalid` (RFC 6761).
+    package static func ofDaemon(on node: MachineConfiguration, path: String = path) -> Self {
+        do {
+            return try Self(lastValidOf: node, path: path)
+        } catch {
+            LastValidFiles.warn("\(error); until then, backups over HTTP fail")
+            let nowhere: String = "http://proxy.env.invalid."
+            return Self(["HTTP_PROXY": nowhere, "HTTPS_PROXY": nowhere])
         }
-        let stored: ProxyEnvironment = ProxyEnvironment(file.values)
-        let chosen: ProxyEnvironment = stored.hasProxy ? stored : ProxyEnvironment()
+    }
+
+    /// Gives this process these variables, or else completes its own.
+    package func apply(for node: MachineConfiguration) {
+        let chosen: ProxyEnvironment = hasProxy ? self : ProxyEnvironment()
         for (name, value) in chosen.variables(for: node) { setenv(name, value, 1) }
     }
 }

@@ -1,8 +1,8 @@
 import Base
 import Foundation
 
-/// `proxy.env`, as people write such files for a shell, systemd or Docker. A mistake costs at most
-/// its own line, and its message never has the value, which may hold a password.
+/// `proxy.env`, as people write such files for a shell, systemd or Docker. The message of a
+/// mistake never has the value, which may hold a password.
 struct ProxyFile {
     /// By the names in capitals.
     private(set) var values: [String: String] = [:]

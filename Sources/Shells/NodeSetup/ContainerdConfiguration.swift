@@ -12,7 +12,6 @@ package struct ContainerdConfiguration: Sendable {
     /// Without the package's sandbox image, containerd pulls its own.
     package let hasBundledSandbox: Bool
 
-    /// In memory, so that credentials reach no disk a second time.
     package static let directory: String = "/run/podmesh/containerd"
     static let path: String = "\(directory)/config.toml"
 

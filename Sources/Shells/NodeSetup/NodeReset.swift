@@ -66,6 +66,7 @@ package struct NodeReset: Sendable {
             AdministrationClient(configuration: configuration).socket,
             configuration.kubelet.podDirectory + ".images",
             "\(configuration.dataDirectory)/\(DurableImages.fileName)",
+            LastValidFiles(dataDirectory: configuration.dataDirectory).directory,
         ]
         if configuration.hasOwnContainerd {
             leftovers += [

@@ -19,11 +19,35 @@ struct NodeServices: Sendable {
         unit: "podmesh", subcommand: "run", pattern: "^[^ ]*podmesh run( |$)")
     private static let containerd: Service = Service(
         unit: "podmesh-containerd", subcommand: "containerd",
-        pattern: "^(containerd --config \(ContainerdConfiguration.path)|[^ ]*podmesh containerd)$")
+        pattern: "^(\(containerdCommand)|[^ ]*podmesh containerd)$")
+    private static let containerdCommand: String =
+        "containerd --config \(ContainerdConfiguration.path)"
 
     /// Does nothing where the node uses the system's containerd.
     func startRuntime() throws(ShellError) {
         if configuration.hasOwnContainerd { try start(Self.containerd) }
+    }
+
+    /// The PID of the node's own containerd, if that runs.
+    var runtimeProcess: Int32? {
+        let selection: [String] = ["--oldest"] + Self.selection("^\(Self.containerdCommand)$")
+        return (try? SystemCommand.run("pgrep", selection))
+            .flatMap { Int32($0.prefix(beforeByte: "\n")) }
+    }
+
+    /// Containers keep running.
+    func restartRuntime() throws(ShellError) {
+        if isUnit(Self.containerd) {
+            try SystemCommand.run(
+                "systemctl", ["try-restart", Self.containerd.unit], limit: .minutes(15))
+            return
+        }
+        // Fails if podmesh itself has been replaced, so that nothing could start containerd again.
+        try SystemCommand.run(Installation.binary, ["--version"])
+        try end(matching: Self.containerd.pattern)
+        // Another supervisor than systemd gets the time to start its own.
+        sleep(1)
+        try start(Self.containerd)
     }
 
     func startDaemon() throws(ShellError) { try start(Self.daemon) }

@@ -8,23 +8,14 @@ package import NodeConfiguration
 package enum OwnContainerd {
     /// Writes the configuration and replaces this process with containerd.
     package static func run(for node: MachineConfiguration) throws -> Never {
-        let configuration: ContainerdConfiguration = ContainerdConfiguration(
-            node: node,
-            registries: lastValid(Registries.path, Registries.init(contentsOf:)) ?? Registries(),
-            pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
-            runtimes: runtimes + nvidiaRuntimes,
-            hasBundledSandbox: access(SandboxImage.bundledArchive, F_OK) == 0)
         // Before containerd would create it with a wider mode.
         try Folder.make(node.dataDirectory)
+        let files: [String: String] = try files(for: node)
+        try ProxyEnvironment(lastValidOf: node).apply(for: node)
         try FileTree.remove("\(ContainerdConfiguration.directory)/certs.d")
-        var files: [String: String] = configuration.files
-        if let overrides = lastValid(ContainerdOverrides.path, ContainerdOverrides.init) {
-            files["config.toml"] = try files["config.toml"].map(overrides.applied)
-        }
         for (name, text) in files {
             try writePrivately(text, to: "\(ContainerdConfiguration.directory)/\(name)")
         }
-        ProxyEnvironment.apply(for: node)
         let words: [String] = ["containerd", "--config", ContainerdConfiguration.path]
         // The runtime of this process has blocked signals on this thread.
         var none: sigset_t = sigset_t()
@@ -33,23 +24,20 @@ package enum OwnContainerd {
         throw ShellError.system("run containerd")
     }
 
-    /// A mistake in a file must not cost the runtime, so the last valid one of this boot stays.
-    private static func lastValid<Value>(_ path: String, _ read: (String) throws -> Value) -> Value?
-    {
-        let copy: String = "\(ContainerdConfiguration.directory)/valid\(path)"
-        do {
-            let value: Value = try read(path)
-            if let text = try? SystemFile.text(of: path) {
-                try writePrivately(text, to: copy)
-            } else {
-                try FileTree.remove(copy)
-            }
-            return value
-        } catch {
-            let warning: String = "\(error); ignoring this version of the file\n"
-            try? FileHandle.standardError.write(contentsOf: Data(warning.utf8))
-            return try? read(copy)
-        }
+    /// Contents by their paths below ``ContainerdConfiguration/directory``.
+    static func files(for node: MachineConfiguration) throws -> [String: String] {
+        let valid: LastValidFiles = LastValidFiles(dataDirectory: node.dataDirectory)
+        var files: [String: String] = ContainerdConfiguration(
+            node: node,
+            registries: try valid.read(Registries.path, with: Registries.init(contentsOf:)),
+            pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
+            runtimes: runtimes + nvidiaRuntimes,
+            hasBundledSandbox: access(SandboxImage.bundledArchive, F_OK) == 0
+        ).files
+        let overrides: ContainerdOverrides = try valid.read(
+            ContainerdOverrides.path, with: ContainerdOverrides.init)
+        files["config.toml"] = try files["config.toml"].map(overrides.applied)
+        return files
     }
 
     /// From NVIDIA's packages or its GPU Operator, with the handlers that k3s gives them.

@@ -90,7 +90,8 @@ struct RunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let node: MachineConfiguration = try machine.read()
-        ProxyEnvironment.apply(for: node)
+        ProxyEnvironment.ofDaemon(on: node).apply(for: node)
+        ContainerdUpgrades.watch(node)
         try await DaemonRunner(configuration: node, acceptsStoreCalls: acceptStoreCalls).run()
     }
 }

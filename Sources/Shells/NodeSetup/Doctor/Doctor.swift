@@ -42,7 +42,7 @@ package struct Doctor: Sendable {
             ("programs", programs), ("service", service), ("cgroups", CgroupControllers.problems),
             ("kernel", kernel),
             ("containerd", configuration.hasOwnContainerd ? ownRuntime : await systemRuntime()),
-            ("apparmor", await appArmor()), ("network", network), ("nftables", nftables),
+            ("apparmor", await appArmor()), ("network", network + proxy), ("nftables", nftables),
             ("firewall", firewall(hasPeers: server != nil || members?.isEmpty == false)),
             ("ports", members == nil ? ports : []), ("clock", clock + peers.clock),
             ("peers", peers.reach), ("dns", searchDomains), ("disk", disk),
@@ -186,12 +186,26 @@ package struct Doctor: Sendable {
                 HostProblem(
                     "CNI plugins are missing", fix: "apt install containernetworking-plugins"))
         }
-        do throws(ConfigurationError) {
-            _ = try Registries(contentsOf: Registries.path)
+        return problems + mistakes(in: Registries.path, Registries.init(contentsOf:))
+            + mistakes(in: ContainerdOverrides.path, ContainerdOverrides.init)
+    }
+
+    private var proxy: [HostProblem] {
+        mistakes(in: ProxyEnvironment.path, ProxyEnvironment.init(contentsOf:))
+    }
+
+    private func mistakes(in path: String, _ parse: (String) throws -> Any) -> [HostProblem] {
+        do {
+            _ = try parse(path)
+            return []
         } catch {
-            problems.append(HostProblem(error.description, fix: "editor \(Registries.path)"))
+            let isFatal: Bool =
+                LastValidFiles(dataDirectory: configuration.dataDirectory)
+                .last(of: path, with: parse) == nil
+            let effect: String =
+                isFatal ? "containerd will not start" : "its last valid version stays in use"
+            return [HostProblem("\(error); \(effect)", fix: "editor \(path)", isError: isFatal)]
         }
-        return problems
     }
 
     private func appArmor() async -> [HostProblem] {
