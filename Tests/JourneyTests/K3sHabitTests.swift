@@ -60,6 +60,7 @@ extension JourneyTests {
                 test "$(echo "$key" | openssl ec)" = "$key"
                 """)
             try await cluster.passChecks(of: "uploads")
+            try await cluster.passChecks(of: "whole")
         }
 
         @Test func `the usual policy for DNS lets every query reach kube-dns`() async throws {

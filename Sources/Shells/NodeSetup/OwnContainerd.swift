@@ -31,7 +31,9 @@ package enum OwnContainerd {
             node: node,
             registries: try valid.read(Registries.path, with: Registries.init(contentsOf:)),
             pluginDirectory: RuntimeSettings.installedPluginDirectory ?? "/usr/lib/cni",
-            runtimes: runtimes + nvidiaRuntimes,
+            runtimes: DrainingRuntimes.wrapping(
+                runtimes + nvidiaRuntimes, dataDirectory: node.dataDirectory
+            ) { try? FileHandle.standardError.write(contentsOf: Data("\($0)\n".utf8)) },
             hasBundledSandbox: access(SandboxImage.bundledArchive, F_OK) == 0
         ).files
         let overrides: ContainerdOverrides = try valid.read(
