@@ -65,6 +65,7 @@ package struct NodeReset: Sendable {
             GuardFile(dataDirectory: configuration.dataDirectory).path, ImageArchives.record,
             AdministrationClient(configuration: configuration).socket,
             configuration.kubelet.podDirectory + ".images",
+            configuration.kubelet.podDirectory + ".restored",
             "\(configuration.dataDirectory)/\(DurableImages.fileName)",
             LastValidFiles(dataDirectory: configuration.dataDirectory).directory,
         ]
