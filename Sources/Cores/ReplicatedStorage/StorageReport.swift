@@ -43,7 +43,8 @@ package struct StorageReport: Sendable, Equatable {
             .map(SharedVolumes.footprint(of:))
         freeBytes = max(0, capacityBytes - (allocated ?? capacityBytes))
         problems = state.map { Self.problems(of: cluster, $0) } ?? [MemberPlanner.noQuorum]
-        problems += cluster.members.compactMap(\.diskProblem)
+        problems += cluster.members.compactMap(\.diskProblem) + cluster.restartProblems
+        problems += cluster.overrun.sorted().map(OverrunGuard.problem)
         if let pool = state?.pool {
             problems += Self.problems(of: objects, pool, expected: expected).prefix(Self.volumesMax)
         }

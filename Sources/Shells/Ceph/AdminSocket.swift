@@ -6,6 +6,13 @@ import ReplicatedStorage
 /// Asks a daemon of this node, without a quorum and without the half second that `ceph` takes to
 /// start. A request is JSON and a NUL; the response is JSON after four bytes of length.
 enum AdminSocket {
+    /// This blocks.
+    static var osdUsage: OSDUsage? {
+        // An OSD aborts if it is asked for its usage while it mounts its store.
+        guard ask(.osd, ["prefix": "status"])?["state"]?.string == "active" else { return nil }
+        return ask(.osd, ["prefix": "bluestore bluefs device info"]).flatMap { OSDUsage($0) }
+    }
+
     /// Nil if the daemon does not respond. This blocks.
     static func ask(_ daemon: CephDaemon, _ request: JSON) -> JSON? {
         let descriptor: Int32 = socket(
@@ -34,6 +41,8 @@ enum AdminSocket {
         while case let count = recv(descriptor, &buffer, buffer.count, 0), count > 0 {
             response += buffer[..<count]
         }
-        return try? JSON(parsing: Array(response.dropFirst(4)))
+        // A metadata server passes on whatever bytes a Pod has put into a file's name.
+        return try? JSON(
+            parsing: Array(String(decoding: response.dropFirst(4), as: UTF8.self).utf8))
     }
 }

@@ -24,6 +24,15 @@ struct AttachedDirectory: Sendable {
             .flatMap { $0.uid == attachmentUID ? $0 : nil }
     }
 
+    /// For Pods. An import needs no such check, since it is the volume's only writer.
+    func requireSafeClient() async throws {
+        guard !SharedMount.hasKernelClient, !(isOpen && mount.isMounted) else { return }
+        guard let volume = try await currentAttachment()?.persistentVolumeName,
+            let claim = try await client.api.claim(ofVolume: volume)
+        else { throw Self.detached }
+        if let refusal = claim.fuseRefusal(on: client.files.node) { throw StorageError(refusal) }
+    }
+
     func open(mountOptions: [String] = []) async throws {
         if isOpen, mount.isMounted { return }
         try await close()
@@ -36,7 +45,8 @@ struct AttachedDirectory: Sendable {
             shared: image, with: mount, at: directory, options: mountOptions)
         let own: [String] = try await client.sessions().filter { $0.id == id }.map(\.address)
         guard let address = own.first, let current = try await currentAttachment(),
-            let admission = AttachmentPlanner.admission(under: current, before: [], after: own)
+            let admission = AttachmentPlanner.admission(
+                under: current, before: [], after: own, user: mount.user)
         else { throw Self.detached }
         try await client.perform(admission)
         // Without a record, the address only stays blocklisted.

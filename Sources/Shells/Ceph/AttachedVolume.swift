@@ -25,11 +25,12 @@ struct AttachedVolume: Sendable {
         if isOpen, device.path != nil, try directory.map(Mounts.has) ?? true { return }
         try await close()
         let before: [String] = try await client.watchers(of: device.image)
-        let path: String = try await device.map()
+        let user: MountUser = try client.files.requireCluster().imageUser
+        let path: String = try await device.map(as: user)
         let after: [String] = try await client.watchers(of: device.image)
         guard let current = try await currentAttachment(),
             let admission = AttachmentPlanner.admission(
-                under: current, before: before, after: after)
+                under: current, before: before, after: after, user: user)
         else { throw StorageError("the volume is no longer attached to this node") }
         try await client.perform(admission)
         // Of two, one is another node's. Without a record, the address only stays blocklisted.

@@ -28,15 +28,53 @@ extension CephClient {
         case .listSnapshots: return .images(try await contents())
         case .probeOSDs(let addresses):
             return .ports(try await onThreadOfItsOwn { try addresses.map(OSDProbe.ports) })
+        case .inspectUsers: return .users(try await CephKeys(files: files).users())
+        case .inspectShared(let bytes): return try await onThreadOfItsOwn { Self.usage(bytes) }
         case .write(let write): try await api.perform(write)
         case .warn(let warning): try await api.perform(warning.write(at: .now))
         case .createCluster: try await api.perform(.create(.secrets, local.newCluster().secret))
+        case .replaceKeys(let cluster, let ofDaemons):
+            var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+            let next: StorageCluster = cluster.replacingKeys(ofDaemons: ofDaemons, using: &random)
+            try await api.perform(cluster.write(keysOf: next))
+        case .storeUsers(let users): try await CephKeys(files: files).store(users)
+        case .removeUser(let name): try await CephKeys(files: files).remove(name)
         case .saveCluster, .saveMember, .setGoal, .start, .stop, .createMonitor, .injectMonitors,
             .rejectMonitorClients, .discardMonitor, .provideDisk, .formatOSD, .expandOSD, .eraseOSD,
-            .removeFiles:
+            .replaceOSDKey, .removeFiles:
             try await CephFiles.withLock { try await change(local, action) }
         case .refreshOSD:
             try await ceph(["daemon", "\(CephFiles.run)/osd.asok", "get_latest_osdmap"])
+        case .removeMonitor, .registerOSD, .markIn, .markOut, .markDown, .holdDown, .allowBoot,
+            .purge, .createPool, .setPool, .requireRelease, .trimMaps:
+            try await changeMaps(action)
+        case .blocklist(let client): try await setBlocklisted(client, true)
+        case .unblocklist(let client): try await setBlocklisted(client, false)
+        case .createImage(let image, let bytes): try await create(image, bytes: bytes)
+        case .renameImage(let image, let name): try await rbd(["rename", image, name])
+        case .growImage(let image, let bytes):
+            try await rbd(["resize", "--no-progress", "--size", "\(bytes >> 20)M", image])
+        case .removeImage(let image): try await remove(image)
+        case .removeExportSnapshot(let image): try await removeExportSnapshot(of: image)
+        case .evictWatchers(let image): try await evictWatchers(of: image)
+        case .evictSnapshotReaders(let nodes): try await evictSnapshotReaders(on: nodes)
+        case .createFileSystem: try await createFileSystem()
+        case .failMetadataServer(let node): try await failMetadataServer(on: node)
+        case .provideDirectory(let image, let bytes):
+            try await provideDirectory(image, bytes: bytes)
+        case .removeDirectory(let image): try await removeDirectory(image)
+        case .releaseImage(let image): try await ImageLease(image, client: self)?.release()
+        case .abortMount(let image):
+            try await onThreadOfItsOwn { SharedMount(name: image, files: files).abortIfDied() }
+        case .killHolders(let inodes, let image, let volume):
+            try await killHolders(of: inodes, in: image, persistentVolume: volume)
+        case .forgetClient(let address): try ClientRecords(client: self).forget(address)
+        }
+        return .done
+    }
+
+    private func changeMaps(_ action: StorageAction) async throws {
+        switch action {
         case .removeMonitor(let name): try await ceph(["mon", "rm", name])
         case .registerOSD(let uuid): try await ceph(["osd", "new", uuid])
         case .markIn(let osd):
@@ -60,27 +98,8 @@ extension CephClient {
         case .trimMaps(let epoch):
             // OSDs say which maps they no longer need only while they talk to a manager.
             try await ceph(["tell", "mon.*", "config", "set", "mon_osd_force_trim_to", "\(epoch)"])
-        case .blocklist(let client): try await setBlocklisted(client, true)
-        case .unblocklist(let client): try await setBlocklisted(client, false)
-        case .createImage(let image, let bytes): try await create(image, bytes: bytes)
-        case .renameImage(let image, let name): try await rbd(["rename", image, name])
-        case .growImage(let image, let bytes):
-            try await rbd(["resize", "--no-progress", "--size", "\(bytes >> 20)M", image])
-        case .removeImage(let image): try await remove(image)
-        case .removeExportSnapshot(let image): try await removeExportSnapshot(of: image)
-        case .evictWatchers(let image): try await evictWatchers(of: image)
-        case .evictSnapshotReaders(let nodes): try await evictSnapshotReaders(on: nodes)
-        case .createFileSystem: try await createFileSystem()
-        case .failMetadataServer(let node): try await failMetadataServer(on: node)
-        case .provideDirectory(let image, let bytes):
-            try await provideDirectory(image, bytes: bytes)
-        case .removeDirectory(let image): try await removeDirectory(image)
-        case .releaseImage(let image): try await ImageLease(image, client: self)?.release()
-        case .abortMount(let image):
-            try await onThreadOfItsOwn { SharedMount(name: image, files: files).abortIfDied() }
-        case .forgetClient(let address): try ClientRecords(client: self).forget(address)
+        default: preconditionFailure("\(action) changes none of Ceph's maps")
         }
-        return .done
     }
 
     private func change(_ local: LocalCeph, _ action: StorageAction) async throws {
@@ -90,7 +109,9 @@ extension CephClient {
         case .setGoal(let goal, let old):
             try await onThreadOfItsOwn { if files.goal == old { try files.save(goal) } }
         case .start(.metadataServer): try await startMetadataServer()
-        case .start(let daemon): try await files.process(daemon).start()
+        case .start(let daemon):
+            if daemon == .monitor { try await CephKeys(files: files).provideKey(of: daemon) }
+            try await files.process(daemon).start()
         case .stop(let daemon): try await files.process(daemon).stop()
         case .createMonitor(let isFirst): try await local.createMonitor(isFirst: isFirst)
         case .injectMonitors(let addresses): try await local.inject(monitors: addresses)
@@ -103,6 +124,7 @@ extension CephClient {
         case .provideDisk(let disk): try await disk.provide(files)
         case .formatOSD: try await local.formatOSD()
         case .expandOSD: try await local.expandOSD()
+        case .replaceOSDKey: try await CephKeys(files: files).provideKey(of: .osd)
         case .eraseOSD: try await onThreadOfItsOwn { try local.eraseOSD() }
         // A command may have set a goal since the node was inspected.
         case .removeFiles: if files.goal == nil { try FileTree.remove(files.root) }

@@ -7,8 +7,14 @@ import ReplicatedStorage
 struct SharedSession: Sendable {
     let id: Int64
     let address: String
-    /// As the client says, without `client.`.
-    let user: String
+
+    /// From `session ls`.
+    init?(_ json: JSON) {
+        guard let id = json["id"]?.integer,
+            let address = json["inst"]?.string?.firstMatch(of: /[0-9.]+:0\/[0-9]+/)
+        else { return nil }
+        (self.id, self.address) = (id, String(address.0))
+    }
 }
 
 /// CephFS and its directories; see ``SharedVolumes``.
@@ -25,28 +31,34 @@ extension CephClient {
             try await ceph(["osd", "pool", "create", pool, groups, "--size", "\(size)"])
             try await perform([.setPool("min_size", Int(minSize), pool: pool)])
         }
-        try await ceph(
-            ["auth", "caps", "client.admin"] + ["mon", "osd", "mds"].flatMap { [$0, "allow *"] })
-        // Versions before 0.17.0 gave OSDs all rights.
-        for user in try await ceph(["auth", "ls"])["auth_dump"]?.array ?? [] {
-            guard let name = user["entity"]?.string, name.hasBytePrefix("osd.") else { continue }
-            try await ceph(["auth", "caps", name] + LocalCeph.osdCapabilities)
+        // Versions before 0.17.0 gave the admin no rights to CephFS, and OSDs all rights.
+        let keys: CephKeys = CephKeys(files: files)
+        let outdated: [CephUser] = try await keys.list().compactMap { user in
+            if user.name == CephUser.admin {
+                return user.capabilities["mds"] == nil ? .admin(key: user.key) : nil
+            }
+            guard user.name.hasBytePrefix("osd."), let number = Int64(user.name.dropFirstBytes(4)),
+                case let narrow = CephUser.osd(number, key: user.key), narrow != user
+            else { return nil }
+            return narrow
         }
+        if !outdated.isEmpty { try await keys.store(outdated) }
         // No standby-replay: in Ceph 16 it ignores the cache limit, and grows by 3 KiB a file.
         try await ceph(["fs", "new", name, metadata, data])
     }
 
     func startMetadataServer() async throws {
-        let user: String = "mds.\(CephFiles.metadataServer(on: files.node))"
-        let key: String = try await key(
-            creating: user,
-            ["mon", "allow profile mds", "osd", "allow rwx tag cephfs *=*", "mds", "allow"])
-        try await onThreadOfItsOwn { try files.write("mds.keyring", "[\(user)]\nkey = \(key)\n") }
+        try await CephKeys(files: files).provideKey(of: .metadataServer)
+        // Ceph 16 does not know it, and has the limit in its configuration.
+        _ = try? await ceph([
+            "fs", "set", SharedVolumes.fileSystem, "max_xattr_size",
+            "\(SharedVolumes.attributeBytesMax)",
+        ])
         try await files.process(.metadataServer).start()
     }
 
     func failMetadataServer(on node: String) async throws {
-        let words: [String] = ["mds", "fail", CephFiles.metadataServer(on: node)]
+        let words: [String] = ["mds", "fail", CephUser.metadataServerID(on: node)]
         do {
             try await ceph(words)
         } catch  where "\(error)".containsBytes("--yes-i-really-mean-it") {
@@ -55,39 +67,25 @@ extension CephClient {
         }
     }
 
-    private func key(creating user: String, _ capabilities: [String]) async throws -> String {
-        let output: JSON = try await ceph(["auth", "get-or-create-key", user] + capabilities)
-        guard let key = output["key"]?.string else {
-            throw StorageError("cannot read the output of ceph auth get-or-create-key")
-        }
-        return key
-    }
-
     /// Mounts it with the volume's own key, and returns the client's ID.
     @discardableResult
     func mount(
         shared image: String, with mount: SharedMount, at directory: String, options: [String] = []
     ) async throws -> Int64 {
-        let key: String = try await key(
-            creating: "client.\(image)", SharedVolumes.capabilities(of: image))
+        let user: MountUser = try files.requireCluster().user(ofShared: image)
+        let key: String = try await CephKeys(files: files).key(creating: user)
         // A client stalls when the monitor that it talks to dies. It learns of the others later.
         let monitors: [String]? =
             files.process(.monitor).pid == nil
             ? files.cluster?.monitorAddresses(on: files.node, at: files.address) : [files.address]
         return try await mount.mount(
-            "/\(image)", at: directory, user: image, key: key, monitors: monitors ?? [],
+            "/\(image)", at: directory, user: user, key: key, monitors: monitors ?? [],
             options: options)
     }
 
     func sessions() async throws -> [SharedSession] {
         let text: String = try await runScript(["sessions", "\(SharedVolumes.fileSystem):0"])
-        return (try JSON(parsing: Array(text.utf8)).array ?? []).compactMap { session in
-            guard let id = session["id"]?.integer,
-                let address = session["inst"]?.string?.firstMatch(of: /[0-9.]+:0\/[0-9]+/)
-            else { return nil }
-            let user: String? = session["client_metadata"]?["entity_id"]?.string
-            return SharedSession(id: id, address: String(address.0), user: user ?? "")
-        }
+        return (try JSON(parsing: Array(text.utf8)).array ?? []).compactMap(SharedSession.init)
     }
 
     func provideDirectory(_ image: String, bytes: Int64) async throws {
@@ -97,7 +95,10 @@ extension CephClient {
 
     func removeDirectory(_ image: String) async throws {
         guard try await exists(image) else { return }
-        try await ceph(["auth", "rm", "client.\(image)"])
+        let keys: CephKeys = CephKeys(files: files)
+        for user in try await keys.list() where MountUser(name: user.name)?.directory == image {
+            try await keys.remove(user.name)
+        }
         // The next attempt goes on where this one ends.
         try await runScript(["remove", image], limit: .minutes(10))
     }
@@ -124,18 +125,17 @@ extension CephClient {
 
     @discardableResult
     private func runScript(_ words: [String], limit: Span = .minutes(1)) async throws -> String {
-        try await onThreadOfItsOwn {
-            dropPriority()
-            do throws(ShellError) {
-                return try SystemCommand.run(
-                    "/usr/bin/python3",
-                    ["-I", "-", files.settings, SharedVolumes.dataPool] + words,
-                    input: Self.script, limit: limit)
-            } catch {
-                throw StorageError(
-                    "a request to CephFS failed (\(error)); see \"podmesh storage status\", and "
-                        + "check that the storage nodes have the package ceph-mds")
+        let line: [String] = [
+            "/usr/bin/python3", "-I", "-", files.settings, SharedVolumes.dataPool,
+        ]
+        do {
+            return try await files.awaitingKeys {
+                try await execute(line + words, input: Self.script, limit: limit)
             }
+        } catch {
+            throw StorageError(
+                "a request to CephFS failed (\(error)); see \"podmesh storage status\", and "
+                    + "check that the storage nodes have the package ceph-mds")
         }
     }
 

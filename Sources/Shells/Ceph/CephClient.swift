@@ -23,12 +23,14 @@ struct CephClient: Sendable {
     @discardableResult
     func ceph(_ words: [String], limit: Span = .seconds(30)) async throws -> JSON {
         let line: [String] = ["ceph", "--conf", files.settings, "--format", "json"] + words
-        return Self.json(try await execute(line, limit: limit))
+        return Self.json(try await files.awaitingKeys { try await execute(line, limit: limit) })
     }
 
     @discardableResult
     func rbd(_ words: [String], limit: Span = .seconds(30)) async throws -> String {
-        try await execute(["rbd", "--conf", files.settings] + words, limit: limit)
+        try await files.awaitingKeys {
+            try await execute(["rbd", "--conf", files.settings] + words, limit: limit)
+        }
     }
 
     func query(_ words: String...) async throws -> JSON {

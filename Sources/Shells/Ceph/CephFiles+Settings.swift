@@ -10,27 +10,28 @@ extension CephFiles {
             [global]
             fsid = \(cluster.fsid)
             mon_host = \(monitors.map(Self.monitorAddress).joined(separator: ","))
-            keyring = \(keyring)
+            keyring = \(Self.keyring(ofUser: "$name", in: cluster)),\(keyring)
             run_dir = \(Self.run)
             crash_dir = \(Self.run)
             ms_bind_port_min = \(Self.monitorPort + 1)
             ms_bind_port_max = \(Self.lastPort)
             \(Self.tuning)
+            \(isEncrypted ? Self.encryption : "")
 
             [mon]
             mon_data = \(monitor)
-            keyring = \(monitor)/keyring
+            keyring = \(root)/\(Self.keyring(of: .monitor))
             admin_socket = \(Self.run)/mon.asok
             public_addrv = \(Self.monitorAddress(address))
 
             [mds]
-            keyring = \(root)/mds.keyring
+            keyring = \(root)/\(Self.keyring(of: .metadataServer))
             admin_socket = \(Self.run)/mds.asok
             public_addr = \(address)
 
             [osd]
             osd_data = \(osd)
-            keyring = \(root)/osd.keyring
+            keyring = \(root)/\(Self.keyring(of: .osd))
             admin_socket = \(Self.run)/osd.asok
             public_addr = \(address)
             cluster_addr = \(address)
@@ -39,6 +40,11 @@ extension CephFiles {
 
             """
     }
+
+    /// Ceph's own AES-GCM. Nodes without these lines use it with those that have them.
+    private static let encryption: String = ["", "mon_"].flatMap { peer in
+        ["cluster", "service", "client"].map { "ms_\(peer)\($0)_mode = secure\n" }
+    }.joined()
 
     private static let tuning: String = """
         # Debian 13's osd_class_dir is a relative path.
@@ -98,6 +104,10 @@ extension CephFiles {
         mds_cache_memory_limit = 25165824
         mds_log_max_segments = 8
         mds_log_events_per_segment = 256
+        # Clients report a growing file's size every 32 MiB, by default only when it has doubled.
+        mds_client_writeable_range_max_inc_objs = 16
+        # No quota counts extended attributes. Since Ceph 18, the file system has this limit.
+        mds_max_xattr_pairs_size = \(SharedVolumes.attributeBytesMax)
         debug_mds = 1/1
         debug_client = 0/0
         mds_max_caps_per_client = 4096

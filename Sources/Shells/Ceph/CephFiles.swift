@@ -21,14 +21,18 @@ package struct CephFiles: Sendable {
     package let root: String
     let node: String
     let address: String
+    let isEncrypted: Bool
 
     package init(_ configuration: MachineConfiguration) {
         root = configuration.dataDirectory + "/ceph"
         (node, address) = (configuration.name.text, configuration.address)
+        isEncrypted = configuration.network.isEncrypted
     }
 
     var settings: String { "\(root)/ceph.conf" }
     var keyring: String { "\(root)/keyring" }
+    /// For the kernel's clients. They begin to encrypt by themselves when a daemon demands it.
+    var connectionMode: String { isEncrypted ? "ms_mode=secure" : "ms_mode=prefer-crc" }
     var monitor: String { "\(root)/mon" }
     var osd: String { "\(root)/osd" }
     var block: String { "\(osd)/block" }
@@ -84,20 +88,27 @@ package struct CephFiles: Sendable {
     }
 
     private func contents(for cluster: StorageCluster) -> [(name: String, text: String)] {
-        let keyring: String = """
-            [mon.]
-            key = \(cluster.monitorKey)
-            caps mon = "allow *"
-            [client.admin]
-            key = \(cluster.adminKey)
-            caps mon = "allow *"
-            caps osd = "allow *"
-
-            """
+        let keyring: String =
+            cluster.monitorUser.keyring + CephUser.admin(key: cluster.adminKey).keyring
         return [
             ("cluster.json", cluster.secret.text), ("keyring", keyring),
             ("ceph.conf", settings(of: cluster)),
         ]
+    }
+
+    func requireCluster() throws -> StorageCluster {
+        guard let cluster else { throw StorageError("the node has no storage configuration yet") }
+        return cluster
+    }
+
+    /// Within the directory `ceph`.
+    static func keyring(of daemon: CephDaemon) -> String {
+        daemon == .monitor ? "mon/keyring" : "\(daemon.rawValue).keyring"
+    }
+
+    /// Where Ceph's clients look for a user's key before they read ``keyring``.
+    static func keyring(ofUser name: String, in cluster: StorageCluster) -> String {
+        "\(run)/\(cluster.fsid).\(name).keyring"
     }
 
     /// A reboot empties /run, also on a node that only mounts volumes.

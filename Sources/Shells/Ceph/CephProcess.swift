@@ -119,14 +119,11 @@ extension CephFiles {
         ["ceph-osd", "--no-mon-config", "--id", "\(member?.osd ?? 0)", "--conf", settings]
     }
 
-    /// Ceph rejects a name that begins with a digit.
-    static func metadataServer(on node: String) -> String { "node-\(node)" }
-
     func process(_ daemon: CephDaemon) -> CephProcess {
         let words: [String] =
             switch daemon {
             case .metadataServer:
-                ["ceph-mds", "--id", Self.metadataServer(on: node), "--conf", settings]
+                ["ceph-mds", "--id", CephUser.metadataServerID(on: node), "--conf", settings]
             case .osd: osdCommand
             case .monitor: monitorCommand
             }

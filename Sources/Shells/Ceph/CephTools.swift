@@ -2,6 +2,7 @@ package import Base
 import ClusterSetup
 import Glibc
 import HostSystem
+import Objects
 import ReplicatedStorage
 
 /// For a thread whose children must not inherit the daemon's priority.
@@ -9,18 +10,25 @@ func dropPriority() { setpriority(.init(PRIO_PROCESS.rawValue), 0, 0) }
 
 /// Runs a program without holding up a task's thread.
 @discardableResult
-package func execute(_ words: [String], limit: Span = .seconds(30)) async throws
-    -> String
+package func execute(_ words: [String], input: String = "", limit: Span = .seconds(30))
+    async throws -> String
 {
     try await onThreadOfItsOwn {
         dropPriority()
-        return try SystemCommand.run(words[0], Array(words.dropFirst()), limit: limit)
+        return try SystemCommand.run(words[0], Array(words.dropFirst()), input: input, limit: limit)
     }
 }
 
 extension StorageAPI {
     func cluster() async throws -> StorageCluster? {
         try await get(StorageCluster.key).flatMap { StorageCluster(secret: $0) }
+    }
+
+    func claim(ofVolume name: String) async throws -> VolumeClaim? {
+        let volume: PersistentVolume? = try await get(ObjectKey(.persistentVolumes, name: name))
+            .map(PersistentVolume.init)
+        guard let key = volume?.claimKey else { return nil }
+        return try await get(key).map(VolumeClaim.init)
     }
 }
 

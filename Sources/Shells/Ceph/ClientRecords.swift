@@ -44,11 +44,7 @@ struct ClientRecords: Sendable {
             if mount.hasDied { found.dead[name] = mount.attachmentUID }
         }
         found.abandoned = ImageLease.abandoned
-        // An OSD aborts if it is asked for its usage while it mounts its store.
-        if AdminSocket.ask(.osd, ["prefix": "status"])?["state"]?.string == "active" {
-            found.osdUsage = AdminSocket.ask(.osd, ["prefix": "bluestore bluefs device info"])
-                .flatMap { OSDUsage($0) }
-        }
+        found.osdUsage = AdminSocket.osdUsage
         for name in (try? Folder.list(directory)) ?? [] where !name.hasByteSuffix(".tmp") {
             let text: String = (try? SystemFile.text(of: "\(directory)/\(name)")) ?? ""
             let words: [Substring] = text.splitBytes(separator: " ")

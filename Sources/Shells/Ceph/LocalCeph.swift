@@ -31,6 +31,8 @@ struct LocalCeph: Sendable {
                 files.process(daemon).limitLog()
                 local.running.insert(daemon)
             }
+            local.withOldKey = CephKeys(files: files).daemonsWithOldKey(running: local.running)
+            local.unencrypted = local.running.filter(isUnencrypted)
             if let status = AdminSocket.ask(.monitor, ["prefix": "mon_status"]),
                 status["monmap"] != nil
             {
@@ -51,29 +53,44 @@ struct LocalCeph: Sendable {
         return local
     }
 
-    /// From the store of a monitor that does not run.
-    private func storedMonitors() async throws -> [String: String] {
+    private func isUnencrypted(_ daemon: CephDaemon) -> Bool {
+        let option: String = "ms_service_mode"
+        guard files.isEncrypted,
+            let mode = AdminSocket.ask(daemon, ["prefix": "config get", "var": .string(option)])?[
+                option]?.string
+        else { return false }
+        return mode != "secure"
+    }
+
+    /// As text, from the store of a monitor that does not run.
+    private func storedMap() async throws -> String {
         try await execute(files.monitorCommand + ["--extract-monmap", Self.mapFile])
-        let text: String = try await execute(["monmaptool", "--print", Self.mapFile])
-        let pairs: [(String, String)] = text.matches(of: /v2:([0-9.]+):\S+ mon\.(\S+)/).map {
-            (String($0.2), String($0.1))
-        }
+        return try await execute(["monmaptool", "--print", Self.mapFile])
+    }
+
+    private func storedMonitors() async throws -> [String: String] {
+        let pairs: [(String, String)] = try await storedMap()
+            .matches(of: /v2:([0-9.]+):\S+ mon\.(\S+)/).map { (String($0.2), String($0.1)) }
         return Dictionary(pairs) { $1 }
     }
 
     /// The monitors add Ceph's features to it when they have a quorum.
-    private func writeMap(_ addresses: [String: String]) async throws {
+    private func writeMap(_ addresses: [String: String], ciphers: [String]) async throws {
         let entries: [String] = addresses.sorted(by: <).flatMap {
             ["--addv", $0, CephFiles.monitorAddress($1)]
         }
         let fsid: String = files.cluster?.fsid ?? ""
         try await execute(
-            ["monmaptool", "--create", "--clobber", "--fsid", fsid] + entries + [Self.mapFile])
+            ["monmaptool", "--create", "--clobber", "--fsid", fsid] + ciphers + entries
+                + [Self.mapFile])
     }
 
     func createMonitor(isFirst: Bool) async throws {
         if isFirst {
-            try await writeMap([files.member?.name ?? files.node: files.address])
+            let usage: String = try await execute(["sh", "-c", "monmaptool --help 2>&1 || true"])
+            try await writeMap(
+                [files.member?.name ?? files.node: files.address],
+                ciphers: CephKey.cipherOptions(forToolWithUsage: usage))
         } else {
             try await execute([
                 "ceph", "--conf", files.settings, "mon", "getmap", "-o", Self.mapFile,
@@ -90,7 +107,7 @@ struct LocalCeph: Sendable {
     }
 
     func inject(monitors: [String: String]) async throws {
-        try await writeMap(monitors)
+        try await writeMap(monitors, ciphers: CephKey.cipherOptions(ofMap: storedMap()))
         try await execute(
             files.monitorCommand + ["--inject-monmap", Self.mapFile], limit: .minutes(5))
     }
@@ -104,16 +121,9 @@ struct LocalCeph: Sendable {
         try FileTree.remove(draft)
     }
 
-    /// Replication needs no right to a pool. With one, an OSD would copy any volume's objects for
-    /// a client, without checking that the client may read them.
-    static let osdCapabilities: [String] = ["mon", "allow profile osd", "osd", "allow r pool=none"]
-
     func formatOSD() async throws {
         guard let member = files.member else { throw StorageError("the node has no member record") }
-        let auth: [String] = ["ceph", "--conf", files.settings, "auth"]
-        let keyring: String = try await execute(auth + ["get-or-create", "osd.\(member.osd)"])
-        try await execute(auth + ["caps", "osd.\(member.osd)"] + Self.osdCapabilities)
-        try files.write("osd.keyring", keyring)
+        try await CephKeys(files: files).provideKey(of: .osd)
         try await execute(
             files.osdCommand + ["--mkfs", "--osd-uuid", member.uuid], limit: .minutes(30))
         try await Self.sync(files.osd)
@@ -156,12 +166,10 @@ struct LocalCeph: Sendable {
         return holders
     }
 
-    func newCluster() async throws -> StorageCluster {
-        func key() async throws -> String {
-            try await execute(["ceph-authtool", "--gen-print-key"]).filter { !$0.isNewline }
-        }
+    func newCluster() -> StorageCluster {
+        var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         return StorageCluster(
-            fsid: UUID().uuidString.lowercased(), monitorKey: try await key(),
-            adminKey: try await key(), founder: files.node)
+            fsid: UUID().uuidString.lowercased(), monitorKey: CephKey.make(using: &random),
+            adminKey: CephKey.make(using: &random), founder: files.node)
     }
 }

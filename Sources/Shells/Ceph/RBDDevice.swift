@@ -51,14 +51,16 @@ struct RBDDevice: Sendable {
 
     var hasDied: Bool { daemon.pid == nil && path?.hasBytePrefix("/dev/loop") == true }
 
-    private var daemon: CephProcess {
+    private var daemon: CephProcess { daemon(as: "") }
+
+    private func daemon(as user: String) -> CephProcess {
         let settings: String = client.files.settings.replacing(",", with: ",,")
         return CephProcess(
             "client.\(image)",
             [
                 "qemu-storage-daemon", "--blockdev",
                 "driver=rbd,node-name=disk,pool=rbd,image=\(image),conf=\(settings),"
-                    + "cache.direct=on,discard=unmap", "--export",
+                    + "user=\(user),cache.direct=on,discard=unmap", "--export",
                 "type=fuse,id=disk,node-name=disk,writable=on,allow-other=off,mountpoint=\(file)",
             ])
     }
@@ -79,8 +81,14 @@ struct RBDDevice: Sendable {
     }
 
     /// Each mapping is a client of its own, which can be blocklisted without the node's others.
-    func map() async throws -> String {
-        try CephFiles.makeRunDirectory()
+    func map(as user: MountUser? = nil) async throws -> String {
+        let user: MountUser = try user ?? client.files.requireCluster().imageUser
+        return try await CephKeys(files: client.files).withKeyring(of: user) {
+            try await map(withKeyOf: user)
+        }
+    }
+
+    private func map(withKeyOf user: MountUser) async throws -> String {
         try Folder.make(Self.exports)
         _ = try File(opening: file, O_WRONLY | O_CREAT)
         try File(opening: mappingFile, O_WRONLY | O_CREAT | O_TRUNC)
@@ -90,11 +98,12 @@ struct RBDDevice: Sendable {
             let monitor: [String] =
                 client.files.process(.monitor).pid == nil
                 ? [] : ["-m", CephFiles.monitorAddress(client.files.address)]
+            let options: String = "noshare,noudev,\(client.files.connectionMode)"
             try await client.rbd(
-                ["map", "--options", "noshare,noudev,ms_mode=prefer-crc", image] + monitor,
+                ["map", "--id", user.id, "--options", options, image] + monitor,
                 limit: .seconds(70))
         } else {
-            try await daemon.start()
+            try await daemon(as: user.id).start()
             let failure: String = "qemu-storage-daemon cannot open \(image); see \(daemon.log)"
             try await poll(for: .seconds(30), each: .milliseconds(20), or: failure) {
                 try Mounts.has(file)
@@ -152,12 +161,17 @@ struct RBDDevice: Sendable {
 }
 
 enum Mounts {
-    /// Touches no mount: a blocklisted one fails, and one that is cut off hangs.
-    static func has(_ path: String) throws -> Bool {
+    /// As the kernel would list a mount there. Touches no mount: a blocklisted one fails, and one
+    /// that is cut off hangs.
+    static func listedName(of path: String) -> String? {
         let slash: String.Index = path.lastByteIndex(of: "/") ?? path.startIndex
-        guard let parent = realpath(String(path[..<slash]), nil) else { return false }
+        guard let parent = realpath(String(path[..<slash]), nil) else { return nil }
         defer { free(parent) }
-        let real: String = (String(cString: parent) + path[slash...]).replacing(" ", with: "\\040")
+        return (String(cString: parent) + path[slash...]).replacing(" ", with: "\\040")
+    }
+
+    static func has(_ path: String) throws -> Bool {
+        guard let real = listedName(of: path) else { return false }
         return try SystemFile.text(of: "/proc/self/mounts").splitBytes(separator: "\n").contains {
             $0.splitBytes(separator: " ", maxSplits: 2).dropFirst().first == real[...]
         }

@@ -59,6 +59,7 @@ package struct RBDDriver: BuiltInDriver {
         guard let staging = call.staging else {
             let options: [String] = call.mountFlags.filter { !$0.isEmpty }
             do {
+                try await shared?.requireSafeClient()
                 if let shared { return try await shared.open(mountOptions: options) }
                 return try await volume.open(mountOptions: options)
             } catch {

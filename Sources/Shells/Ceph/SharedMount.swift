@@ -43,6 +43,7 @@ struct SharedMount: Sendable {
     /// Tells this mount from earlier ones. Nil once its client is known to be gone.
     var mapping: String? { read("mapping") }
 
+    var user: MountUser? { read("user").flatMap { MountUser(name: $0) } }
     var directory: String? { read("directory") }
     var isMounted: Bool { (try? read("directory").map(Mounts.has)) == true }
     /// A later daemon may find a kernel client that the one which mounted did not have.
@@ -55,7 +56,7 @@ struct SharedMount: Sendable {
 
     /// Returns the client's ID.
     func mount(
-        _ path: String, at directory: String, user: String, key: String, monitors: [String],
+        _ path: String, at directory: String, user: MountUser, key: String, monitors: [String],
         options: [String] = []
     ) async throws -> Int64 {
         guard Self.missingPackages.isEmpty else {
@@ -68,14 +69,15 @@ struct SharedMount: Sendable {
         try write("mapping", UUID().uuidString)
         try write("directory", directory)
         try write("key", key)
+        try write("user", user.name)
         // A StorageClass gives the same options to its ext4 volumes.
         let options: [String] = options.filter { $0 != "discard" && $0 != "nodiscard" }
         if Self.hasKernelClient {
             let source: String = monitors.map { "\($0):\(CephFiles.monitorPort)" }
                 .joined(separator: ",")
             let own: String =
-                "name=\(user),secretfile=\(record)/key,conf=\(files.settings),"
-                + "noshare,nodev,ms_mode=prefer-crc,osdkeepalive=1"
+                "name=\(user.id),secretfile=\(record)/key,conf=\(files.settings),"
+                + "noshare,nodev,\(files.connectionMode),osdkeepalive=1"
             let all: String = ([own] + options).joined(separator: ",")
             try await execute(
                 ["mount", "-t", "ceph", "-o", all, "\(source):\(path)", directory],
@@ -83,7 +85,8 @@ struct SharedMount: Sendable {
         } else {
             try write("fuse", "true")
             let arguments: [String] = [
-                "-f", directory, "--conf", files.settings, "--id", user, "--keyring", "/dev/null",
+                "-f", directory, "--conf", files.settings, "--id", user.id, "--keyring",
+                "/dev/null",
                 "-m", monitors.map(CephFiles.monitorAddress).joined(separator: ","), "-r", path,
             ]
             try await daemon(arguments + options.flatMap { ["-o", $0] }).start()

@@ -27,6 +27,12 @@ import Testing
         #expect(simulation.blockOSD() == nil)
     }
 
+    @Test(arguments: [1, 2, 3, 4] as [UInt64])
+    func `a removed server's keys are replaced while a storage node is off`(seed: UInt64) {
+        var simulation = StorageSimulation(seed: seed, isSharing: seed > 2)
+        #expect(simulation.removeServer() == nil)
+    }
+
     @Test func `a node that has missed a new start joins with the new keys`() {
         var simulation = StorageSimulation(seed: 1_799_075_176)
         #expect(simulation.run() == nil)

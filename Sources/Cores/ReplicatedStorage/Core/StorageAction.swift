@@ -20,6 +20,11 @@ package enum StorageAction: Sendable, Equatable {
     case listImages(known: Set<String>)
     /// The pool's contents alone, which needs no API.
     case listSnapshots
+    /// Fails without a quorum.
+    case inspectUsers
+    /// Asks this node's OSD how full it is. If it holds more than this, and the node's metadata
+    /// server is the active one, also asks that what the shared volumes hold.
+    case inspectShared(ifUsedBytesExceed: Int64)
     /// Connects to other nodes' OSDs.
     case probeOSDs(addresses: [String])
 
@@ -28,12 +33,15 @@ package enum StorageAction: Sendable, Equatable {
     case warn(StorageWarning)
     /// Stores a Secret with new keys, and this node as the founder, unless there is one.
     case createCluster
+    /// Stores this cluster's fields about keys, with new keys, unless the Secret has changed.
+    case replaceKeys(StorageCluster, ofDaemons: Bool)
 
     // This node's files and processes.
     case saveCluster(StorageCluster)
     case saveMember(StorageMember)
     /// Does nothing if a command has set another goal since.
     case setGoal(StorageGoal?, replacing: StorageGoal?)
+    /// A monitor and a metadata server start with the newest key.
     case start(CephDaemon)
     case stop(CephDaemon)
     case createMonitor(isFirst: Bool)
@@ -46,6 +54,8 @@ package enum StorageAction: Sendable, Equatable {
     case provideDisk(OSDDisk)
     case formatOSD
     case expandOSD
+    /// Gives the stopped OSD the newest key, in Ceph and then in its file.
+    case replaceOSDKey
     /// Makes the running OSD fetch the newest map.
     case refreshOSD
     /// Destroys this node's copies, and then its member record.
@@ -71,6 +81,10 @@ package enum StorageAction: Sendable, Equatable {
     case trimMaps(epoch: Int64)
     case blocklist(client: String)
     case unblocklist(client: String)
+
+    // Ceph's users.
+    case storeUsers([CephUser])
+    case removeUser(String)
 
     // Images.
     /// Marks it as never used.
@@ -100,6 +114,8 @@ package enum StorageAction: Sendable, Equatable {
     case releaseImage(String)
     /// Fails the calls that wait for a shared volume's dead `ceph-fuse`, so that its Pods can stop.
     case abortMount(String)
+    /// Kills the Pods' processes that have these files of a shared volume open.
+    case killHolders(of: [Int64], image: String, persistentVolume: String)
     case forgetClient(String)
 }
 
@@ -116,6 +132,8 @@ package enum StorageResponse: Sendable {
     case ceph(CephState)
     case images(PoolContents)
     case ports([OSDPorts])
+    case users(CephUsers)
+    case shared(OSDUsage?, SharedUsage?)
 }
 
 package typealias StorageResult = Result<StorageResponse, StorageError>

@@ -28,6 +28,8 @@ package struct StorageView: Sendable {
     package var lost: Set<String> = []
     /// All nodes that are lost, whether they store or not; empty without shared volumes.
     package var lostClients: Set<String> = []
+    /// By name; known only on the coordinator.
+    package var servers: [StorageServer] = []
     /// How long a node's fencing lease lasts.
     package var lease: Span = Fencing().lease
     package var objects: StorageObjects = StorageObjects()
@@ -69,6 +71,8 @@ package struct StorageCore: Sendable {
     private var readers: SnapshotReaderFence = SnapshotReaderFence()
     private var relay: VerdictRelay = VerdictRelay()
     private var flapping: FlapGuard
+    private var keys: KeyRotation
+    private var overruns: OverrunGuard = OverrunGuard()
     package private(set) var deadline: Instant?
 
     package init(node: String, address: String) {
@@ -78,6 +82,7 @@ package struct StorageCore: Sendable {
         coordinator = Coordinator(node: node)
         snapshots = SnapshotGuard(node: node)
         flapping = FlapGuard(node: node)
+        keys = KeyRotation(node: node)
     }
 
     package mutating func step(
@@ -87,6 +92,9 @@ package struct StorageCore: Sendable {
         case .view(let newest):
             if newest.cluster?.version != view.cluster?.version { member.hurry() }
             coordinator.onChange(from: view, to: newest, at: now)
+            if newest.objects.version != view.objects.version {
+                for task in OverrunGuard.kills(newest, on: node) { runner.start(task, &out) }
+            }
             view = newest
             relayVerdicts(&out)
         case .finished(let ticket, let result):
@@ -101,6 +109,10 @@ package struct StorageCore: Sendable {
             runner.start(task, &out)
         }
         if !runner.isBusy(.flapping), let task = flapping.begin(view, member.local, at: now) {
+            runner.start(task, &out)
+        }
+        if !runner.isBusy(.keys), let task = keys.begin(view, at: now) { runner.start(task, &out) }
+        if !runner.isBusy(.overruns), let task = overruns.begin(view, member.local, at: now) {
             runner.start(task, &out)
         }
         for task in readers.tasks(view, on: node, at: now) { runner.start(task, &out) }
@@ -135,7 +147,14 @@ package struct StorageCore: Sendable {
         {
             runner.start(next, &out)
         }
+        if task.lane == .keys, let next = keys.onEnded(result, view, at: now) {
+            runner.start(next, &out)
+        }
         switch result {
+        case .success(.shared(let osd, let shared)):
+            for task in overruns.tasks(osd, shared, view, at: now) where !runner.isBusy(task.lane) {
+                runner.start(task, &out)
+            }
         case .success(.clients(let found)):
             runner.plan(clients.tasks(found, view, at: now), for: .clients, at: now)
             if let look = snapshots.onUsage(found.osdUsage, at: now), !runner.isBusy(look.lane) {

@@ -11,6 +11,7 @@ package struct StorageReader: Sendable {
     private var clusterVersion: Revision?
     private var reportVersion: Revision?
     private var objectVersions: [Revision] = []
+    private var nodeVersions: [Revision] = []
 
     package init(node: String) { self.node = node }
 
@@ -35,6 +36,7 @@ package struct StorageReader: Sendable {
             view.report = report?.object.flatMap { StorageReport(configMap: $0) }
         }
         let isCoordinator: Bool = view.isCoordinator(node)
+        readServers(isCoordinator ? snapshot : nil)
         let resources: [Resource] =
             [.storageClasses, .volumeAttachments]
             + (isCoordinator ? [.persistentVolumeClaims, .persistentVolumes] : [])
@@ -45,6 +47,17 @@ package struct StorageReader: Sendable {
         (view.objects.claims, view.objects.volumes) =
             isCoordinator ? (snapshot.all(), snapshot.all()) : ([], [])
         return view
+    }
+
+    private mutating func readServers(_ snapshot: Snapshot?) {
+        let newest: [Revision] = snapshot?.documents(.nodes).map(\.modRevision) ?? []
+        guard exchange(&nodeVersions, with: newest) != newest else { return }
+        let nodes: [Node] = snapshot?.all() ?? []
+        view.servers = nodes.filter { !$0.isWorker }.map { node in
+            // It becomes part of Ceph's capabilities.
+            let address: IPv4Address? = node.internalAddress.flatMap { IPv4Address($0) }
+            return StorageServer(name: node.name, uid: node.uid, address: address?.description)
+        }
     }
 }
 

@@ -6,8 +6,9 @@ package import Objects
 package struct StorageTask: Sendable, Equatable {
     /// A lane runs one task at a time, and waits for no other.
     enum Lane: Sendable, Hashable {
-        case member, clients, report, upkeep, listing, verdict, snapshots, flapping
+        case member, clients, report, upkeep, listing, verdict, snapshots, flapping, keys, overruns
         case snapshot(String)
+        case overrun(String)
         case attachment(String)
         case image(String)
         case client(String)

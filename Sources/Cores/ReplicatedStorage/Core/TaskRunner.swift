@@ -101,7 +101,7 @@ extension StorageTask {
         case .client: "client"
         case .warning: "warning"
         case .member, .clients, .report, .upkeep, .listing, .verdict, .snapshots, .snapshot,
-            .flapping:
+            .flapping, .keys, .overruns, .overrun:
             nil
         }
     }

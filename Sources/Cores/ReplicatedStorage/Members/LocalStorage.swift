@@ -68,6 +68,10 @@ package struct LocalStorage: Sendable {
     package var monitors: [String: String]?
     package var isInQuorum: Bool = false
     package var running: Set<CephDaemon> = []
+    /// The daemons whose key files do not have the key of ``cluster``.
+    package var withOldKey: Set<CephDaemon> = []
+    /// The daemons that still accept plain connections, although the node encrypts.
+    package var unencrypted: Set<CephDaemon> = []
     /// Such as `booting` or `active`. Nil until its OSD has opened its disk, and while it hangs.
     package var osdState: String?
     /// The package `ceph-mds` is not installed.

@@ -19,6 +19,8 @@ struct MemberLoop: Sendable {
     /// Elections take less, and a look at Ceph would take CPU from a failover.
     private static let quorumPatience: Span = .seconds(10)
     private static let waitMax: Span = .minutes(5)
+    /// Enough to replace a storage node that was just removed.
+    private static let keyPatience: Span = .minutes(10)
     private static let attemptsMax: Int = 3
 
     private var planner: MemberPlanner
@@ -29,6 +31,7 @@ struct MemberLoop: Sendable {
     /// Nil while the node is inspected.
     private var step: MemberStep?
     private var lastInQuorum: Instant?
+    private var lastWithNewKeys: Instant?
     private var waiting: (text: String, since: Instant)?
     private var failing: (text: String, count: Int) = ("", 0)
     /// Of the step that is failing. It may stop the OSD each time, which must then run again.
@@ -59,6 +62,8 @@ struct MemberLoop: Sendable {
             if local.isInQuorum || !local.hasMonitor || lastInQuorum == nil { lastInQuorum = now }
             (planner.local, planner.ceph) = (local, nil)
             planner.isMonitorLate = now - (lastInQuorum ?? now) >= Self.quorumPatience
+            if local.withOldKey.isEmpty || lastWithNewKeys == nil { lastWithNewKeys = now }
+            planner.areKeysLate = now - (lastWithNewKeys ?? now) >= Self.keyPatience
             planner.isOSDLate = watchdog.observe(local, view.report, at: now)
         case (.look(let depth), .success(.ceph(let state))): planner.ceph = (depth, state)
         case (.look, _): planner.ceph = (.images, nil)

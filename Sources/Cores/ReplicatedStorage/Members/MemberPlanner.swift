@@ -36,6 +36,8 @@ struct MemberPlanner: Sendable {
     var mayStart: Bool = true
     var isMonitorLate: Bool = false
     var isOSDLate: Bool = false
+    /// Its daemons have had old keys for so long that no further storage node is awaited.
+    var areKeysLate: Bool = false
 
     init(node: String, address: String) { (self.node, self.address) = (node, address) }
 
@@ -54,12 +56,14 @@ struct MemberPlanner: Sendable {
         do {
             try configure()
             try retire()
+            try takeKeys()
             try supervise()
             try publish()
             try repairMonitor()
             try repairOSD()
             try enable()
             try removeOthers()
+            try restartDaemons()
             return nil
         } catch {
             return error
@@ -89,6 +93,13 @@ struct MemberPlanner: Sendable {
             guard local.hasOSD else { throw .run("Erasing an unfinished OSD.", erasure) }
             try supervise()
             throw .fail(Self.foreign)
+        }
+        if let stored, let known = local.cluster, known.fsid == stored.fsid,
+            known.keyGeneration > stored.keyGeneration
+        {
+            // A snapshot was restored. Meanwhile the daemons run with the keys that they have.
+            try supervise()
+            throw .run("Restoring the storage's keys.", [.write(stored.write(keysOf: known))])
         }
         if let cluster = stored ?? local.cluster,
             !local.isConfigured || cluster != local.cluster
@@ -156,7 +167,7 @@ struct MemberPlanner: Sendable {
     }
 
     /// Its monitor could form a second quorum with others that were given up.
-    private var isOff: Bool { local.goal == .idle || record?.removal == .lost }
+    var isOff: Bool { local.goal == .idle || record?.removal == .lost }
 
     private func supervise() throws(MemberStep) {
         guard mayStart, !isOff, let member = local.member else { return }
@@ -204,6 +215,9 @@ struct MemberPlanner: Sendable {
         default: break
         }
         member.lacksMetadataServer = stored.isSharing && local.lacksMetadataServer
+        member.keyGeneration =
+            local.withOldKey.isEmpty ? stored.keyGeneration : record.keyGeneration ?? 0
+        member.isUnencrypted = !local.unencrypted.isEmpty
         guard member != record else { return }
         if member.readErrors > record.readErrors, let message = member.diskProblem {
             actions.append(warning("StorageDiskErrors", message))

@@ -14,8 +14,19 @@ package struct StorageCluster: Sendable, Equatable {
     package static let memberBytesMin: Int64 = 2 << 30
 
     package let fsid: String
-    package let monitorKey: String
-    package let adminKey: String
+    /// The OSDs and metadata servers get it too. Each of them could forge any other.
+    package var monitorKey: String
+    package var adminKey: String
+    /// How often ``KeyRotation`` has replaced the keys.
+    package var keyGeneration: Int64 = 0
+    /// A removed server knows ``adminKey``, but a mount still needs it.
+    package var isAdminKeyRetired: Bool = false
+    /// The servers that know these keys: addresses by their Nodes' UIDs.
+    package var servers: [String: String] = [:]
+    /// The member that may restart its daemons; empty for none.
+    package var restarting: String = ""
+    /// The shared volumes that take no data; see ``OverrunGuard``.
+    package var overrun: Set<String> = []
     /// The node that creates the first monitor.
     package let founder: String
     /// By name.
@@ -47,6 +58,11 @@ package struct StorageCluster: Sendable, Equatable {
         let metadata: ObjectMeta = ObjectMeta(secret["metadata"] ?? [:])
         (version, uid) = (metadata.resourceVersion, metadata.uid)
         isSharing = data["sharing"] != nil
+        keyGeneration = Int64(word("keyGeneration").flatMap { UInt32($0) } ?? 0)
+        isAdminKeyRetired = data["adminKeyRetired"] != nil
+        servers = data["servers"].flatMap { try? JSON(parsing: $0) }.stringMap
+        restarting = word("restarting") ?? ""
+        overrun = Set((word("overrun") ?? "").splitBytes(separator: ",").map(String.init))
         for (key, bytes) in data where key.hasBytePrefix("member.") {
             guard let member = (try? JSON(parsing: bytes)).flatMap({ StorageMember($0) }) else {
                 continue
@@ -59,7 +75,8 @@ package struct StorageCluster: Sendable, Equatable {
     package static func == (left: StorageCluster, right: StorageCluster) -> Bool {
         (left.fsid, left.monitorKey, left.adminKey, left.founder, left.members)
             == (right.fsid, right.monitorKey, right.adminKey, right.founder, right.members)
-            && left.isSharing == right.isSharing
+            && (left.isSharing, left.keyFields, left.restarting, left.overrun)
+                == (right.isSharing, right.keyFields, right.restarting, right.overrun)
     }
 
     package subscript(name: String) -> StorageMember? {
@@ -72,34 +89,83 @@ package struct StorageCluster: Sendable, Equatable {
 
     package var secret: JSON {
         var secret: JSON = Self.key.emptyObject
-        let fields: [(String, String)] = [
-            ("fsid", fsid), ("monitorKey", monitorKey), ("adminKey", adminKey),
-            ("founder", founder),
-        ]
-        for (name, text) in fields + members.map({ ("member.\($0.name)", $0.json.text) }) {
+        var fields: [String: String] = keyFields
+        (fields["fsid"], fields["founder"], fields["restarting"]) = (fsid, founder, restarting)
+        fields["sharing"] = isSharing ? "true" : ""
+        fields["overrun"] = overrun.sorted().joined(separator: ",")
+        for member in members { fields["member.\(member.name)"] = member.json.text }
+        for (name, text) in fields.sorted(by: <) where !text.isEmpty {
             secret[path: ["data", name]] = .string(Base64.encode(Array(text.utf8)))
         }
-        if isSharing { secret[path: ["data", "sharing"]] = Self.sharingMark }
         return secret
     }
 
-    private static let sharingMark: JSON = .string(Base64.encode(Array("true".utf8)))
-
-    func write(isSharing: Bool) -> ObjectWrite {
-        let data: JSON = ["sharing": isSharing ? Self.sharingMark : .null]
-        return .patch(Self.key, ["metadata": ["resourceVersion": .string(version)], "data": data])
+    /// An empty field is not stored.
+    private var keyFields: [String: String] {
+        var addresses: JSON = [:]
+        for (uid, address) in servers.sorted(by: <) { addresses[uid] = .string(address) }
+        return [
+            "monitorKey": monitorKey, "adminKey": adminKey,
+            "keyGeneration": keyGeneration == 0 ? "" : "\(keyGeneration)",
+            "adminKeyRetired": isAdminKeyRetired ? "true" : "",
+            "servers": servers.isEmpty ? "" : addresses.text,
+        ]
     }
 
-    /// Stores and removes members, unless the Secret has changed since it was read.
-    func write(_ changed: [StorageMember], removing names: [String] = []) -> ObjectWrite {
+    /// Stores fields and removes the empty ones, unless the Secret has changed since it was read.
+    private func write(fields: [String: String]) -> ObjectWrite {
         var patch: JSON = ["metadata": ["resourceVersion": .string(version)]]
-        for member in changed {
-            patch[path: ["data", "member.\(member.name)"]] =
-                .string(Base64.encode(member.json.bytes))
+        for (name, text) in fields.sorted(by: <) {
+            patch[path: ["data", name]] =
+                .some(text.isEmpty ? .null : .string(Base64.encode(Array(text.utf8))))
         }
-        for name in names { patch[path: ["data", "member.\(name)"]] = .some(.null) }
         return .patch(Self.key, patch)
     }
+
+    func write(isSharing: Bool) -> ObjectWrite {
+        write(fields: isSharing ? ["sharing": "true"] : ["sharing": "", "overrun": ""])
+    }
+
+    package func write(keysOf other: StorageCluster) -> ObjectWrite {
+        write(fields: other.keyFields)
+    }
+
+    func write(restarting node: String) -> ObjectWrite { write(fields: ["restarting": node]) }
+
+    func write(overrun images: Set<String>) -> ObjectWrite {
+        write(fields: ["overrun": images.sorted().joined(separator: ",")])
+    }
+
+    /// Stores and removes members.
+    func write(_ changed: [StorageMember], removing names: [String] = []) -> ObjectWrite {
+        var fields: [String: String] = [:]
+        for member in changed { fields["member.\(member.name)"] = member.json.text }
+        for name in names { fields["member.\(name)"] = "" }
+        return write(fields: fields)
+    }
+
+    /// The same with new keys. The admin's stays while it is retired.
+    package func replacingKeys(ofDaemons: Bool, using random: inout some RandomNumberGenerator)
+        -> StorageCluster
+    {
+        var next: StorageCluster = self
+        if ofDaemons { next.monitorKey = CephKey.make(like: monitorKey, using: &random) }
+        if !isAdminKeyRetired { next.adminKey = CephKey.make(like: adminKey, using: &random) }
+        return next
+    }
+
+    package var monitorUser: CephUser { CephUser("mon.", key: monitorKey, ["mon": "allow *"]) }
+
+    func hasOldKeys(_ member: StorageMember) -> Bool { member.keyGeneration ?? 0 < keyGeneration }
+
+    /// As which a shared volume is to be mounted now.
+    package func user(ofShared image: String) -> MountUser {
+        MountUser(
+            directory: image, generation: keyGeneration, isOverrun: overrun.contains(image))
+    }
+
+    /// As which an image is to be mapped now.
+    package var imageUser: MountUser { MountUser(generation: keyGeneration) }
 
     /// The Secret goes last, since it says that the others are to go.
     var deletions: [ObjectWrite] {

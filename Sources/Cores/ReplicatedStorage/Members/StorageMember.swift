@@ -26,6 +26,10 @@ package struct StorageMember: Sendable, Equatable {
     package var readErrors: Int64 = 0
     /// Shared volumes need the package `ceph-mds`, and the node does not have it.
     package var lacksMetadataServer: Bool = false
+    /// Of the keys with which its daemons run. Nil before 0.18.0, which cannot replace them.
+    package var keyGeneration: Int64? = 0
+    /// The node encrypts, but one of its daemons has run since before.
+    package var isUnencrypted: Bool = false
     package var removal: Stage?
     /// The node that carries the removal out, while it is alive.
     package var remover: String = ""
@@ -45,6 +49,8 @@ package struct StorageMember: Sendable, Equatable {
         device = json["device"]?.string ?? ""
         readErrors = json["readErrors"]?.integer ?? 0
         lacksMetadataServer = json["lacksMetadataServer"] == true
+        keyGeneration = json["keyGeneration"]?.integer
+        isUnencrypted = json["unencrypted"] == true
         removal = json["removal"]?.string.flatMap(Stage.init)
         remover = json["remover"]?.string ?? ""
     }
@@ -57,6 +63,8 @@ package struct StorageMember: Sendable, Equatable {
         if !device.isEmpty { json["device"] = .string(device) }
         if readErrors > 0 { json["readErrors"] = .integer(readErrors) }
         if lacksMetadataServer { json["lacksMetadataServer"] = true }
+        if let keyGeneration { json["keyGeneration"] = .integer(keyGeneration) }
+        if isUnencrypted { json["unencrypted"] = true }
         if let removal {
             json["removal"] = .string(removal.rawValue)
             json["remover"] = .string(remover)

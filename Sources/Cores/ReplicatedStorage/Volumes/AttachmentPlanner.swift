@@ -14,6 +14,7 @@ package import Objects
 /// 3. An address leaves it only when the client has unmapped the image, or is blocklisted.
 package enum AttachmentPlanner {
     private static let clientsAnnotation: String = "podmesh.io/ceph-clients"
+    private static let userAnnotation: String = "podmesh.io/ceph-user"
 
     /// For the coordinator.
     package static func tasks(_ objects: StorageObjects) -> [StorageTask] {
@@ -83,12 +84,13 @@ package enum AttachmentPlanner {
     ///     them. They are blocklisted last, when the write has shown that none is a successor.
     ///   - after: those since.
     package static func admission(
-        under attachment: VolumeAttachment, before: [String], after: [String]
+        under attachment: VolumeAttachment, before: [String], after: [String],
+        user: MountUser? = nil
     ) -> [StorageAction]? {
         let own: [String] = after.filter { !before.contains($0) }
         guard attachment.isAttached, !attachment.isBeingDeleted, !own.isEmpty else { return nil }
         let earlier: [String] = clients(of: attachment)
-        return blocklist(earlier) + [.write(record(own, in: attachment))]
+        return blocklist(earlier) + [.write(record(own, as: user, in: attachment))]
             + blocklist(before.filter { !earlier.contains($0) })
     }
 
@@ -99,13 +101,22 @@ package enum AttachmentPlanner {
     }
 
     /// None says that the node has unmapped the image.
-    package static func record(_ clients: [String], in attachment: VolumeAttachment) -> ObjectWrite
-    {
+    package static func record(
+        _ clients: [String], as user: MountUser? = nil, in attachment: VolumeAttachment
+    ) -> ObjectWrite {
         let list: JSON = clients.isEmpty ? .null : .string(clients.joined(separator: ","))
         let finalizers: JSON = attachment.finalizers(withOurs: !clients.isEmpty)
+        var annotations: JSON = [clientsAnnotation: list]
+        if user != nil || Self.user(of: attachment) != nil {
+            annotations[userAnnotation] = .some(user.map { .string($0.name) } ?? .null)
+        }
         return attachment.patch([
-            "metadata": ["annotations": [clientsAnnotation: list], "finalizers": finalizers]
+            "metadata": ["annotations": annotations, "finalizers": finalizers]
         ])
+    }
+
+    static func user(of attachment: VolumeAttachment) -> MountUser? {
+        attachment.metadata.annotations[userAnnotation].flatMap { MountUser(name: $0) }
     }
 
     package static func clients(of attachment: VolumeAttachment) -> [String] {

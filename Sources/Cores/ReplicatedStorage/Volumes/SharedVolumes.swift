@@ -1,5 +1,6 @@
 import Base
-import Objects
+import JSON
+package import Objects
 
 /// ReadWriteMany volumes. Each is a directory of CephFS, and has an empty image of the same name
 /// and size. The image stands for it wherever volumes are listed or counted, so that this needs no
@@ -15,17 +16,11 @@ package enum SharedVolumes {
     package static let dataPool: String = "shared-data"
     /// Nodes before 0.17.0 reject it, and so never format the image.
     package static let fsType: String = "ceph"
+    /// Of one file's extended attributes, as on ext4.
+    package static let attributeBytesMax: Int = 4_096
     static let prefix: String = "cephfs-"
 
     package static func isShared(_ image: String) -> Bool { image.hasBytePrefix(prefix) }
-
-    /// Those of a Ceph user that opens only this volume, and can set no quota and take no snapshot.
-    package static func capabilities(of image: String) -> [String] {
-        [
-            "mon", "allow r", "mds", "allow rw path=/\(image)",
-            "osd", "allow rw pool=\(dataPool) namespace=\(image)",
-        ]
-    }
 
     /// A file takes space that the quota of bytes does not count. The ratio is ext4's.
     package static func filesMax(bytes: Int64) -> Int64 { max(4_096, bytes >> 14) }
@@ -58,6 +53,27 @@ package enum SharedVolumes {
 
 extension VolumeClaim {
     package var isShared: Bool { accessModes.contains("ReadWriteMany") }
+
+    private static let fuseAnnotation: String = "podmesh.io/allow-ceph-fuse"
+
+    /// Why a node without the kernel's client must not mount it; nil if it may. FUSE appends where
+    /// the node's own kernel takes the file to end, and `ceph-fuse` has no option against that.
+    package func fuseRefusal(on node: String) -> String? {
+        guard metadata.annotations[Self.fuseAnnotation] != "true" else { return nil }
+        return "the kernel of \(node) has no CephFS client, and with ceph-fuse, appends from two "
+            + "nodes to one file overwrite each other; install a kernel with the module ceph or, "
+            + "if no two nodes append to the same file, run \"kubectl annotate pvc --namespace "
+            + "\(namespace) \(name) \(Self.fuseAnnotation)=true\""
+    }
+}
+
+extension PersistentVolume {
+    package var claimKey: ObjectKey? {
+        guard let namespace = spec["claimRef"]?["namespace"]?.string,
+            let name = spec["claimRef"]?["name"]?.string
+        else { return nil }
+        return ObjectKey(.persistentVolumeClaims, namespace: namespace, name: name)
+    }
 }
 
 extension StorageCluster {

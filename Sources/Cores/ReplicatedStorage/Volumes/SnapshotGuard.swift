@@ -4,8 +4,11 @@ import Objects
 
 /// How full an OSD's disk is.
 package struct OSDUsage: Sendable {
-    let usedBytes: Int64
-    let totalBytes: Int64
+    /// Until the next look, and from there until Ceph frees the space, on a busy node.
+    private static let reactionSeconds: Double = 20
+
+    package let usedBytes: Int64
+    var totalBytes: Int64
 
     /// From `bluestore bluefs device info`. The OSD's counters would be up to six seconds old.
     package init?(_ json: JSON) {
@@ -14,6 +17,18 @@ package struct OSDUsage: Sendable {
         else { return nil }
         (usedBytes, totalBytes) = (total - free, total)
     }
+
+    /// Whether it holds more than the volumes may take, or is about to fill up.
+    func isNearlyFull(after earlier: (usage: OSDUsage, time: Instant)?, at now: Instant) -> Bool {
+        var expected: Double = Double(usedBytes)
+        if let earlier, usedBytes > totalBytes / 2 {
+            let seconds: Double = max(1, Double((now - earlier.time).nanoseconds) / 1e9)
+            expected += Double(usedBytes - earlier.usage.usedBytes) / seconds * Self.reactionSeconds
+        }
+        // Volumes alone stay below the first limit, and Ceph stops all writes at the second.
+        return usedBytes >= totalBytes / 100 * 85 - (384 << 20)
+            || expected >= Double(totalBytes) * 0.95
+    }
 }
 
 /// Drops the snapshots of exports and backups before they fill this node's OSD.
@@ -21,8 +36,6 @@ package struct OSDUsage: Sendable {
 /// A snapshot keeps what its volume overwrites, in space that is promised to nobody. A full OSD
 /// stalls every volume, and a small one crashes. Each node watches its own, without the API.
 struct SnapshotGuard: Sendable {
-    /// Until the next look, and from there until Ceph frees the space, on a busy node.
-    private static let reactionSeconds: Double = 20
     /// An OSD that has grown by less is left alone, so that full but quiet volumes get backups.
     private static let growthBytesMin: Int64 = 32 << 20
 
@@ -36,17 +49,10 @@ struct SnapshotGuard: Sendable {
     /// Returns the task that looks for snapshots, if there must be none.
     mutating func onUsage(_ usage: OSDUsage?, at now: Instant) -> StorageTask? {
         guard let usage else { return nil }
-        let (used, total): (Int64, Int64) = (usage.usedBytes, usage.totalBytes)
-        var expected: Double = Double(used)
-        if let earlier = exchange(&last, with: (usage, now)), used > total / 2 {
-            let seconds: Double = max(1, Double((now - earlier.time).nanoseconds) / 1e9)
-            expected += Double(used - earlier.usage.usedBytes) / seconds * Self.reactionSeconds
-        }
-        calmBytes = min(calmBytes, used)
-        // Volumes alone stay below the first limit, and Ceph stops all writes at the second.
-        let isNearlyFull: Bool =
-            used >= total / 100 * 85 - (384 << 20) || expected >= Double(total) * 0.95
-        guard isNearlyFull, used - calmBytes >= Self.growthBytesMin else { return nil }
+        let isNearlyFull: Bool = usage.isNearlyFull(
+            after: exchange(&last, with: (usage, now)), at: now)
+        calmBytes = min(calmBytes, usage.usedBytes)
+        guard isNearlyFull, usage.usedBytes - calmBytes >= Self.growthBytesMin else { return nil }
         return StorageTask(.snapshots, [.listSnapshots])
     }
 

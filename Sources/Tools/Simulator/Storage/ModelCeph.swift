@@ -36,6 +36,8 @@ struct ModelCeph {
     /// Of each OSD.
     var usedBytes: Int64 = 0
     var blocklist: Set<String> = []
+    /// By name.
+    var users: [String: CephUser] = [:]
     var shared: ModelFileSystem = ModelFileSystem()
     /// Without a quorum, the map still lists an OSD as up after its process has ended.
     private var running: Set<String> = []

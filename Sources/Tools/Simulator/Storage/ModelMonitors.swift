@@ -9,6 +9,8 @@ struct ModelMonitors {
     var stores: [String: Map] = [:]
     /// The addresses to which the running ones are bound.
     var running: [String: String] = [:]
+    /// With which each was last started.
+    var keys: [String: String] = [:]
     /// Those that exit when they are not in the map, instead of asking to join.
     private var joined: Set<String> = []
 
@@ -17,7 +19,7 @@ struct ModelMonitors {
         for name in running.keys.sorted() where !found.contains(where: { $0.contains(name) }) {
             guard let map = stores[name] else { continue }
             let same: [String] = running.keys.sorted().filter {
-                stores[$0] == map && map.addresses[$0] == running[$0]
+                stores[$0] == map && map.addresses[$0] == running[$0] && keys[$0] == keys[name]
             }
             if same.contains(name), 2 * same.count > map.addresses.count { found.append(same) }
         }
@@ -36,7 +38,7 @@ struct ModelMonitors {
     }
 
     mutating func discard(_ name: String) {
-        (stores[name], running[name]) = (nil, nil)
+        (stores[name], running[name], keys[name]) = (nil, nil, nil)
         joined.remove(name)
     }
 
@@ -56,7 +58,7 @@ struct ModelMonitors {
         for (name, address) in running.sorted(by: <) {
             guard let own = stores[name] else { continue }
             let peers: [String] = running.keys.sorted().filter {
-                $0 != name && own.addresses[$0] == running[$0]
+                $0 != name && own.addresses[$0] == running[$0] && keys[$0] == keys[name]
             }
             let newest: Map? = peers.compactMap { stores[$0] }.max { $0.epoch < $1.epoch }
             guard let newest, newest.epoch > own.epoch || !joined.contains(name) else { continue }

@@ -124,6 +124,7 @@ extension StorageSimulation {
         }
         return unfinishedVolumes(view.objects, areAllThere: isCheckingHealth)
             ?? world.unfinishedSharing(cluster)
+            ?? (isCheckingHealth ? world.unfinishedRevocation : nil)
     }
 
     private func unfinishedVolumes(_ objects: StorageObjects, areAllThere: Bool) -> String? {

@@ -13,7 +13,7 @@ package struct StorageSimulation {
         case moveOneNode, moveAllNodes, failReads, breakImage, upgradeCeph, turnOff, cancelRemoval
     }
 
-    private static let diskBytes: Int64 = 11 << 30
+    static let diskBytes: Int64 = 11 << 30
 
     var world: StorageWorld
     /// Whether some of the PVCs are ReadWriteMany.
@@ -105,7 +105,7 @@ package struct StorageSimulation {
         }
     }
 
-    private mutating func enable(_ index: Int, bytes: Int64 = diskBytes) {
+    mutating func enable(_ index: Int, bytes: Int64 = diskBytes) {
         let uuid: String = world.random.uuid()
         command(on: index) { request throws(StorageError) in
             [
@@ -198,7 +198,7 @@ package struct StorageSimulation {
         (world.written, world.placements, world.stuckImages) = ([:], [:], [])
         for index in world.nodes.indices { world.destroy(index) }
         for index in world.nodes.indices { world.nodes[index].bootAt = world.now }
-        world.ceph = ModelCeph()
+        (world.ceph, world.stolenUsers) = (ModelCeph(), [])
         let lost: [PersistentVolume] = world.api.view.objects.volumes.filter { volume in
             world.api.view.objects.claims.contains { $0.uid == volume.claimUID }
         }
@@ -263,6 +263,7 @@ package struct StorageSimulation {
         if world.nodes.contains(where: { $0.cluster != nil }) {
             world.fail(.liveness, "storage is off, and a node still has its files")
         }
+        world.stolenUsers = []
         for index in 0..<3 { enable(index) }
     }
 }

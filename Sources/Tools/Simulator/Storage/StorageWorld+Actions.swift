@@ -20,12 +20,19 @@ extension StorageWorld {
         if node.metadataAddress != nil { local.running.insert(.metadataServer) }
         if ceph.monitors.running[node.name] != nil { local.running.insert(.monitor) }
         local.readErrors = node.readErrors
+        local.withOldKey = daemonsWithOldKey(index)
         local.hasRemains = node.disk != nil || !node.clients.isEmpty
         return local
     }
 
-    /// Whether the node's configuration names a monitor of the quorum, and has that cluster's keys.
     func reachesCeph(_ index: Int) -> Bool {
+        let node: StorageNode = nodes[index]
+        return reachesMonitors(index)
+            && accepts(CephUser.admin, key: node.cluster?.adminKey, from: node.address)
+    }
+
+    /// Whether the node's configuration names a monitor of the quorum, and is for that cluster.
+    func reachesMonitors(_ index: Int) -> Bool {
         guard let cluster = nodes[index].cluster else { return false }
         let named: [String] = cluster.monitorAddresses(
             on: nodes[index].name, at: nodes[index].configuredAddress ?? "")
@@ -53,6 +60,10 @@ extension StorageWorld {
         case .createFileSystem where isServed && ceph.shared.pools.isEmpty:
             ceph.shared.pools[SharedVolumes.metadataPool] = ceph.pool.map { ($0.size, 1) }
         case .eraseOSD, .formatOSD: eraseDisk(index)
+        case .replaceOSDKey:
+            let old: String? = nodes[index].osdKey
+            try? provideKey(of: .osd, on: index)
+            nodes[index].osdKey = old
         default: _ = try? perform(action, on: index)
         }
     }
@@ -67,9 +78,25 @@ extension StorageWorld {
         case .write(let change): try write(change, from: index)
         case .warn(let warning): try write(warning.write(at: WallTime(seconds: 0)), from: index)
         case .createCluster: try write(founding(on: index), from: index)
+        case .replaceKeys(let cluster, let ofDaemons):
+            let next: StorageCluster = cluster.replacingKeys(ofDaemons: ofDaemons, using: &random)
+            try write(cluster.write(keysOf: next), from: index)
+        case .inspectShared: return .shared(ceph.usage, nil)
+        case .inspectUsers:
+            try requireMonitorKey(index)
+            return .users(
+                CephUsers(ceph.users.values.sorted { $0.name < $1.name }, ceph.state(.maps)))
+        case .storeUsers(let users):
+            try requireMonitorKey(index)
+            for user in users { ceph.users[user.name] = user }
+        case .removeUser(let name):
+            try requireMonitorKey(index)
+            ceph.users[name] = nil
+        case .replaceOSDKey: try provideKey(of: .osd, on: index)
         case .saveCluster, .saveMember, .setGoal, .start, .stop, .injectMonitors, .discardMonitor,
             .provideDisk, .formatOSD, .expandOSD, .eraseOSD, .removeFiles, .releaseImage,
-            .abortMount, .forgetClient, .rejectMonitorClients, .createMonitor(isFirst: true):
+            .abortMount, .killHolders, .forgetClient, .rejectMonitorClients,
+            .createMonitor(isFirst: true):
             try performLocally(action, on: index)
         case .inspectCeph(let depth):
             try requireCeph(index)
@@ -146,15 +173,19 @@ extension StorageWorld {
         case .saveMember(let member): nodes[index].member = member
         case .setGoal(let goal, let old): if node.goal == old { nodes[index].goal = goal }
         case .start(.osd): if node.disk != nil { nodes[index].osdAddress = node.configuredAddress }
-        case .start(.monitor): ceph.monitors.start(node.name, at: node.address)
+        case .start(.monitor):
+            guard ceph.monitors.running[node.name] == nil else { break }
+            ceph.monitors.keys[node.name] = node.cluster?.monitorKey
+            ceph.monitors.start(node.name, at: node.address)
         case .start(.metadataServer):
-            try requireCeph(index)
+            try provideKey(of: .metadataServer, on: index)
             nodes[index].metadataAddress = node.configuredAddress
         case .stop(.metadataServer): nodes[index].metadataAddress = nil
         case .stop(.osd): (nodes[index].osdAddress, nodes[index].readErrors) = (nil, 0)
         case .stop(.monitor): ceph.monitors.running[node.name] = nil
         case .createMonitor:
             ceph = ModelCeph()
+            ceph.users[CephUser.admin] = .admin(key: node.cluster?.adminKey ?? "")
             ceph.monitors.stores[node.name] = ModelMonitors.Map(
                 epoch: 1, addresses: [node.name: node.address])
         case .injectMonitors(let addresses):
@@ -162,6 +193,7 @@ extension StorageWorld {
             ceph.monitors.stores[node.name]?.epoch += 1
         case .discardMonitor: ceph.monitors.discard(node.name)
         case .formatOSD:
+            try provideKey(of: .osd, on: index)
             eraseDisk(index)
             nodes[index].disk = node.member?.uuid
         case .expandOSD: if node.osdAddress != nil { throw StorageError("the OSD runs") }
@@ -201,6 +233,7 @@ extension StorageWorld {
         case .purge(let number):
             guard ceph.osds[number]?.isUp != true else { throw StorageError("the OSD is up") }
             guard let osd = ceph.osds.removeValue(forKey: number) else { return }
+            ceph.users["osd.\(number)"] = nil
             for group in ceph.copies.indices { ceph.copies[group].remove(osd.uuid) }
         case .createPool: ceph.createPool()
         case .setPool("size", let size, "rbd"): ceph.pool = (size, 1)

@@ -9,6 +9,7 @@ struct ModelClient {
     let attachment: VolumeAttachment
     /// Nil until the image is mapped.
     var address: String?
+    var user: CephUser?
     var watchersBefore: [String] = []
     /// What is left of ``AttachmentPlanner/admission(under:before:after:)``; nil before it.
     var admission: [StorageAction]?
@@ -111,6 +112,7 @@ extension StorageWorld {
             throw StorageError("cannot mount the directory")
         }
         guard let address = client.address else {
+            client.user = try provideUser(of: client.image, on: index)
             let address: String = "\(nodes[index].address):0/\(random.below(1 << 40) + 1)"
             (client.address, client.watchersBefore) = (address, image.watchers)
             if !isShared { ceph.images[client.image]?.watchers.append(address) }
@@ -120,7 +122,8 @@ extension StorageWorld {
             client.admission = current(client.attachment, from: index).flatMap {
                 AttachmentPlanner.admission(
                     under: $0, before: client.watchersBefore,
-                    after: isShared ? [address] : image.watchers)
+                    after: isShared ? [address] : image.watchers,
+                    user: MountUser(name: client.user?.name ?? ""))
             }
             guard client.admission != nil else { throw StorageError("no longer attached") }
             return

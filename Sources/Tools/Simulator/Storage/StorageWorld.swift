@@ -14,6 +14,9 @@ struct StorageNode {
     var goal: StorageGoal?
     /// The UUID of the OSD that its disk is formatted for.
     var disk: String?
+    var osdKey: String?
+    /// Tells it from the earlier machines of its name.
+    var generation: Int = 0
     /// The addresses of its clients that were admitted.
     var clientRecords: Set<String> = []
 
@@ -27,6 +30,7 @@ struct StorageNode {
     var firewalledUntil: Instant = .zero
     var osdAddress: String?
     var metadataAddress: String?
+    var metadataKey: String?
     var readErrors: Int64 = 0
     var pending: [(at: Instant, ticket: Ticket, action: StorageAction)] = []
     var clients: [ModelClient] = []
@@ -52,6 +56,8 @@ struct StorageWorld {
     var placements: [String: Int] = [:]
     /// The images that hold data, by the UID of their PVC.
     var written: [String: String] = [:]
+    /// As removed servers have known them.
+    var stolenUsers: [CephUser] = []
     var trace: ((String) -> Void)?
     private(set) var failure: SimulationFailure?
     private(set) var cutCount: Int = 0
@@ -92,6 +98,7 @@ struct StorageWorld {
             old.clientRecords, span.map { now + $0 } ?? .distantFuture
         )
         node.firewalledUntil = old.firewalledUntil
+        (node.osdKey, node.generation) = (nodes[index].osdKey, old.generation)
         nodes[index] = node
         ceph.monitors.running[old.name] = nil
         cutCount += 1
@@ -102,8 +109,11 @@ struct StorageWorld {
         cutPower(index, for: nil)
         eraseDisk(index)
         ceph.monitors.discard(nodes[index].name)
-        nodes[index] = StorageNode(name: nodes[index].name, address: nodes[index].address)
-        nodes[index].bootAt = .distantFuture
+        let old: StorageNode = nodes[index]
+        stolenUsers += ceph.users.values.sorted { $0.name < $1.name }
+        stolenUsers += [api.view.cluster?.monitorUser].compactMap(\.self)
+        nodes[index] = StorageNode(name: old.name, address: old.address)
+        (nodes[index].bootAt, nodes[index].generation) = (.distantFuture, old.generation + 1)
     }
 
     mutating func eraseDisk(_ index: Int) {
@@ -116,7 +126,10 @@ struct StorageWorld {
     }
 
     mutating func advanceCeph() {
-        let osds: [String] = nodes.filter { $0.osdAddress == $0.address }.compactMap(\.disk)
+        let osds: [String] = nodes.filter {
+            $0.osdAddress == $0.address
+                && accepts("osd.\($0.member?.osd ?? -1)", key: $0.osdKey, from: $0.address)
+        }.compactMap(\.disk)
         ceph.advance(running: Set(osds), &random)
     }
 
@@ -145,6 +158,7 @@ struct StorageWorld {
         }
         guard isCertain || random.chance(0.7) else { return }
         nodes[index].view = api.view
+        nodes[index].view.servers = servers
         nodes[index].view.alive = Set(nodes.filter { $0.core != nil }.map(\.name))
         nodes[index].view.lost = Set(nodes.map(\.name)).subtracting(nodes[index].view.alive)
         if api.view.cluster?.isSharing == true {
@@ -177,13 +191,16 @@ struct StorageWorld {
                 try perform(action, on: index)
             }
             switch action {
-            case .inspectNode, .inspectClients, .inspectCeph, .listImages, .probeOSDs: break
+            case .inspectNode, .inspectClients, .inspectCeph, .listImages, .probeOSDs,
+                .inspectUsers, .inspectShared:
+                break
             default:
                 log("\(nodes[index].name) \(Self.text(action)): \(result)")
                 checkInvariants()
             }
             var isWrite: Bool = false
             if case .write = action { isWrite = true }
+            if case .replaceKeys = action { isWrite = true }
             if case .listImages = action { isWrite = true }
             refreshView(index, isCertain: isWrite)
             step(index, .view(nodes[index].view))
@@ -222,6 +239,7 @@ struct StorageWorld {
             }
         }
         checkSharedVolumes(objects)
+        checkKeys()
         for client in nodes.flatMap(\.clients) where client.isOpen && !client.isDead {
             guard let address = client.address, !ceph.blocklist.contains(address) else { continue }
             let isNamed: Bool = attached.contains {

@@ -156,6 +156,10 @@ final class VirtualAgents {
         case .write(let write): send(APICall(write), on: machine, .done, finish)
         case .createCluster:
             send(APICall(model.founding(on: machine.number)), on: machine, .done, finish)
+        case .replaceKeys(let cluster, let ofDaemons):
+            let next: StorageCluster = cluster.replacingKeys(
+                ofDaemons: ofDaemons, using: &model.random)
+            send(APICall(cluster.write(keysOf: next)), on: machine, .done, finish)
         default:
             let result: StorageResult = Result { () throws(StorageError) in
                 try model.perform(action, on: machine.number)
