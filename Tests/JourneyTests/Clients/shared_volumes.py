@@ -24,6 +24,7 @@ while sleep 2; do
     echo $name | dd of=/data/$name conv=fsync 2>/dev/null && sync /data && echo $name
 done"""
 CONFIRMED = set()
+ALLOW_FUSE = {"podmesh.io/allow-ceph-fuse": "true"}
 
 
 def call(words, stdin=""):
@@ -46,17 +47,17 @@ def soon(what, answer):
     return eventually(what, answer, within=300)
 
 
-def apply(kind, name, spec):
+def apply(kind, name, spec, **metadata):
     document = {
         "apiVersion": "v1",
         "kind": kind,
-        "metadata": {"name": name},
+        "metadata": {"name": name, **metadata},
         "spec": spec,
     }
     call(["kubectl", "apply", "--filename", "-"], json.dumps(document))
 
 
-def claim(name, size, **fields):
+def claim(name, size, annotations=ALLOW_FUSE, **fields):
     spec = {
         "accessModes": ["ReadWriteMany"],
         "resources": {"requests": {"storage": size}},
@@ -65,6 +66,7 @@ def claim(name, size, **fields):
         "PersistentVolumeClaim",
         name,
         {"storageClassName": "replicated", **spec, **fields},
+        annotations=annotations,
     )
 
 
@@ -487,6 +489,7 @@ def two_storage_nodes_are_lost():
     on(FIRST, "podmesh storage recover --yes")
     kubectl("delete pods machine-2 machine-3 --force --ignore-not-found")
     writes(FIRST)
+    soon("the keys are new", lambda: "removed server" not in on(FIRST, "podmesh storage status"))
 
 
 @check

@@ -29,7 +29,7 @@ share_volume() {
     kubectl create --filename - >&2 <<END
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {name: files}
+metadata: {name: files, annotations: {podmesh.io/allow-ceph-fuse: "true"}}
 spec:
   storageClassName: replicated
   accessModes: [ReadWriteMany]
