@@ -16,6 +16,12 @@ extension JourneyTests {
         @Test(arguments: ["sqlite", "pause", "missing_disk", "damage", "namespace", "copies"])
         func `the data comes back`(check: String) async throws { try await Self.run(check) }
 
+        @Test func `a restored cluster neither acts as production nor starts on empty paths`()
+            async throws
+        {
+            try await Self.run("safeguards")
+        }
+
         @Test func `a worker's data comes back`() async throws { try await Self.run("worker") }
 
         /// Only `test --all` runs these. They need micromamba.

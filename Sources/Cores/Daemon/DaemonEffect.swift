@@ -126,6 +126,8 @@ package enum DaemonEffect: Sendable {
     indirect case setProxyRules(ServiceProxy, isProvisional: Bool)
     /// The complete rules for connections of this machine's Pods.
     case setPolicyRules(PolicyRules)
+    /// Nil unless the cluster is a rehearsal. No sandbox may start before the kernel has them.
+    indirect case setRehearsalRules(RehearsalRules?)
     /// Reset or probe TCP connections, off the daemon's loop.
     indirect case sweepConnections(ConnectionSweep)
     /// This machine leads, or no longer does: take or give up the API's virtual address.

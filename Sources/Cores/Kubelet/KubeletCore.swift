@@ -116,6 +116,7 @@ package struct KubeletCore: Sendable {
         case .nodeWarning(let reason, let text): recordOnNode(reason, text, isWarning: true, now)
         case .hostProblem(let problem): node.hostProblem = problem
         case .architectures(let all): onArchitectures(all)
+        case .settings(let settings): sources.follow(settings)
         case .nodeAnnotation(let name, let value):
             node.annotations[name] = value.map(JSON.string) ?? .null
         case .runtimeReady(let isReady, let message):

@@ -16,6 +16,8 @@ package enum KubeletInput: Sendable {
     case hostProblem(String?)
     /// Those of all Nodes; given at the start, and when they change.
     case architectures(Set<String>)
+    /// Given before the first Pods, and when they change.
+    case settings(ClusterSettings)
     /// Keeps an annotation of the Node at this value; nil keeps it absent.
     case nodeAnnotation(String, String?)
     /// This machine was in contact with the cluster at that instant, and knows what was decided

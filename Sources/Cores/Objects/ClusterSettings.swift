@@ -43,6 +43,10 @@ package struct ClusterSettings: KubernetesObject {
         case resticMemory = "restic.memoryMegabytes"
         case resticPause = "restic.pauseSeconds"
         case resticVerifyDays = "restic.verifyDays"
+        /// Only a restore writes these three: see ``Rehearsal`` and ``ExpectedData``.
+        case rehearsal = "restore.rehearsal"
+        case rehearsalAllows = "restore.allow"
+        case expectedData = "restore.hostPaths"
         /// The fields that are true unless they are set, separated by commas.
         case enabledByDefault
     }
@@ -57,7 +61,9 @@ package struct ClusterSettings: KubernetesObject {
     }
 
     /// Empty when Services use the nodes' addresses; nil when somebody has written a malformed one.
-    package var pool: AddressPool? { AddressPool(list(.pool)) }
+    package var pool: AddressPool? {
+        Rehearsal(self)?.allows(.loadBalancer) == false ? AddressPool() : AddressPool(list(.pool))
+    }
 
     package var isTraefikEnabled: Bool { isEnabled(.traefik) }
 

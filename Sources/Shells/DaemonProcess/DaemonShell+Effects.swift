@@ -87,6 +87,7 @@ extension DaemonShell {
         case .setProxyRules(let proxy, let isProvisional):
             network.setProxyRules(of: proxy, isProvisional: isProvisional)
         case .setPolicyRules(let rules): network.setPolicyRules(rules)
+        case .setRehearsalRules(let rules): network.setRehearsalRules(rules)
         case .sweepConnections(let sweep): sweepConnections(sweep)
         case .holdVirtualAddress(let isHolder): network.holdVirtualAddress(isHolder)
         case .announceAddresses(let addresses): arp.announce(addresses)
@@ -162,6 +163,10 @@ extension DaemonShell {
 
     private func run(_ ticket: Ticket, _ request: RuntimeRequest) {
         jobs.add { [self] in
+            if case .runSandbox = request, let problem = await network.rehearsalProblem() {
+                let error: RuntimeError = RuntimeError(.other, problem)
+                return deliver(.kubelet(.finished(ticket, .failure(error))))
+            }
             let start: Instant = .now
             let result = await runtime.perform(request)
             runtimeMeter.withLockedValue {

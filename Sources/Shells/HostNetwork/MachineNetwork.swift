@@ -28,11 +28,13 @@ package final class MachineNetwork: Sendable {
     private let waitingPolicies = NIOLockedValueBox<PolicyRules?>(nil)
     private let failures: NIOLockedValueBox<[RuleSet: String]> = NIOLockedValueBox([:])
     private let waitingDamage: NIOLockedValueBox<NetworkDamage> = NIOLockedValueBox([])
+    private let isRehearsal: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
 
     private enum RuleSet: String, CaseIterable {
         case services = "Service"
         case policies = "NetworkPolicy"
         case encryption = "WireGuard"
+        case rehearsal
     }
 
     /// Why the kernel lacks the current rules; empty while it has them.
@@ -50,6 +52,7 @@ package final class MachineNetwork: Sendable {
     private nonisolated(unsafe) var services = ServiceTable()
     private nonisolated(unsafe) var holdsVirtualAddress = false
     private nonisolated(unsafe) var policies = PolicyTable()
+    private nonisolated(unsafe) var rehearsal: RehearsalTable = RehearsalTable()
     private nonisolated(unsafe) var hasKeptConnections = false
     private nonisolated(unsafe) var hostPorts: HostPortRules
 
@@ -120,6 +123,7 @@ package final class MachineNetwork: Sendable {
     /// What protects Pods comes first.
     private func repair(_ damage: NetworkDamage) {
         if damage.contains(.tables) {
+            attempt(loading: .rehearsal) { () throws(ShellError) in try rehearsal.restore() }
             attempt(loading: .policies) { () throws(ShellError) in try policies.restore() }
         }
         if !damage.isDisjoint(with: [.tables, .routes]) {
@@ -239,6 +243,22 @@ package final class MachineNetwork: Sendable {
             let newest = waitingPolicies.withLockedValue { $0.take() }
             guard let newest else { return }
             attempt(loading: .policies) { () throws(ShellError) in try policies.load(newest) }
+        }
+    }
+
+    package func setRehearsalRules(_ rules: RehearsalRules?) {
+        isRehearsal.withLockedValue { $0 = rules != nil }
+        queue.async { [self] in
+            attempt(loading: .rehearsal) { () throws(ShellError) in try rehearsal.load(rules) }
+        }
+    }
+
+    /// In a rehearsal, waits for its rules, and says why the kernel lacks them.
+    package func rehearsalProblem() async -> String? {
+        guard isRehearsal.withLockedValue({ $0 }) else { return nil }
+        await withCheckedContinuation { continuation in queue.async { continuation.resume() } }
+        return failures.withLockedValue { $0[.rehearsal] }.map {
+            "cannot load the rules that isolate this rehearsal: \($0)"
         }
     }
 

@@ -21,7 +21,7 @@ package enum NetworkReset {
         // Declaring a table first makes its deletion succeed where there is none.
         let script: String = ["ip podmesh", "ip \(PodTunnel.device)", "inet podmesh-policies"]
             .map { "table \($0)\ndelete table \($0)\n" }.joined()
-        try SystemCommand.run("nft", ["-f", "-"], input: script + ConnectionSweep.removalScript)
+        try Nftables.run(script + ConnectionSweep.removalScript + RehearsalRules.removal)
         try NodeDNS.reset()
         FirewallExceptions(configuration.network).remove()
         try Folder.remove(

@@ -16,7 +16,7 @@ package struct SnapshotRestore: Sendable {
         (self.configuration, self.oldFolder) = (configuration, oldFolder)
     }
 
-    /// Returns what to tell of the workers.
+    /// Returns what to tell of the workers, and of the data that the snapshot lacks.
     ///
     /// - Parameter keepingWorkers: nil for the default.
     package func run(_ archive: SnapshotArchive, keepingWorkers: Bool?) async throws -> [String] {
@@ -37,10 +37,11 @@ package struct SnapshotRestore: Sendable {
             }
         }
         if cause != nil { succession.workers = [] }
-        try archive.restore(configuration, oldFolder: oldFolder, succession, at: .now)
+        let missingData: String? = try archive.restore(
+            configuration, oldFolder: oldFolder, succession, at: .now)
         let removed: String = succession.removedWorkers.map(\.text).joined(separator: ", ")
         return [
-            Self.notice(ofKept: succession.workers),
+            missingData, Self.notice(ofKept: succession.workers),
             removed.isEmpty ? nil : "These workers are not in the restored cluster: \(removed).",
             cause.map {
                 "\($0) To take the workers over, keep the old servers off, run \"podmesh forget\" "

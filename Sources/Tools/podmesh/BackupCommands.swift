@@ -13,7 +13,8 @@ struct BackupCommand: AsyncParsableCommand {
         abstract: "Back up the cluster and its PVCs to a restic repository, and restore them.",
         discussion: "Set restic.repository to turn backups on; see docs/guides/backup.md.",
         subcommands: [
-            Now.self, List.self, Check.self, Repair.self, Restore.self, Accept.self, Forget.self,
+            Now.self, List.self, Check.self, Repair.self, Restore.self, Accept.self, Allow.self,
+            Forget.self,
         ])
 
     /// The node whose daemon is asked.
@@ -134,15 +135,46 @@ struct BackupCommand: AsyncParsableCommand {
 
     struct Accept: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Accept restored data that may be inconsistent, or a backup that has shrunk.")
+            abstract: "Accept restored data that may be inconsistent, a backup that has shrunk, or "
+                + "the loss of a hostPath's data.")
 
         @OptionGroup var machine: Machine
         @OptionGroup var claim: Claim
 
-        func run() async throws {
-            guard let key = claim.key else { throw ValidationError("give --pvc") }
-            try await machine.administration().accept(key)
+        @Option(
+            parsing: .upToNextOption,
+            help: ArgumentHelp(
+                "Let the Pods of a restored cluster start on these paths, also if they are empty.",
+                valueName: "path"))
+        var hostPath: [String] = []
+
+        func validate() throws {
+            guard (claim.pvc == nil) != hostPath.isEmpty else {
+                throw ValidationError("give either --pvc or --host-path")
+            }
         }
+
+        func run() async throws {
+            let administration: BackupAdministration = try machine.administration()
+            guard let key = claim.key else {
+                return try await administration.accept(hostPaths: hostPath)
+            }
+            try await administration.accept(key)
+        }
+    }
+
+    struct Allow: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Let a rehearsal use something outside of it.",
+            discussion: "It then acts there as production does, with production's credentials.")
+
+        @OptionGroup var machine: Machine
+
+        @Argument(
+            help: "Each is \(Rehearsal.Allowance.forms).", transform: Rehearsal.Allowance.parse)
+        var what: [Rehearsal.Allowance]
+
+        func run() async throws { try await machine.administration().allow(what) }
     }
 
     struct Restore: AsyncParsableCommand {
@@ -150,7 +182,7 @@ struct BackupCommand: AsyncParsableCommand {
             abstract: "Restore a PVC, a deleted namespace, or the whole cluster on a new machine.",
             discussion:
                 "--namespace without --pvc restores the namespace. The command says what it will "
-                + "overwrite, and asks. If it is interrupted, repeat it."
+                + "create or overwrite, and asks. If it is interrupted, repeat it."
         )
 
         @OptionGroup var machine: Machine
@@ -171,8 +203,23 @@ struct BackupCommand: AsyncParsableCommand {
         @Flag(help: "Make this machine the first node of the cluster in --repository.")
         var cluster: Bool = false
 
-        @Flag(help: "With --cluster: never write to the repository.")
+        @Option(
+            parsing: .upToNextOption,
+            help: ArgumentHelp(
+                "With --namespace: restore only these objects. Grants, such as RoleBindings, "
+                    + "return to a namespace that exists only if they are named.",
+                valueName: "kind/name"))
+        var only: [String] = []
+
+        @Flag(help: "With --cluster: never write to the repository, and reach nothing outside.")
         var rehearse: Bool = false
+
+        @Option(
+            parsing: .upToNextOption,
+            help: ArgumentHelp(
+                "With --rehearse: let it use \(Rehearsal.Allowance.forms).", valueName: "what"),
+            transform: Rehearsal.Allowance.parse)
+        var allow: [Rehearsal.Allowance] = []
 
         @Flag(help: "With --cluster: a node that has written backups from two addresses has moved.")
         var acceptNewAddress: Bool = false
@@ -211,6 +258,15 @@ struct BackupCommand: AsyncParsableCommand {
                 throw ValidationError("--as and --partial need --pvc")
             }
             guard cluster || !rehearse else { throw ValidationError("--rehearse needs --cluster") }
+            guard rehearse || allow.isEmpty else {
+                throw ValidationError("--allow needs --rehearse")
+            }
+            guard only.isEmpty || (claim.pvc == nil && !cluster) else {
+                throw ValidationError("--only needs --namespace, without --pvc or --cluster")
+            }
+            guard only.allSatisfy({ $0.splitBytes(separator: "/").count == 2 }) else {
+                throw ValidationError("--only takes objects as KIND/NAME, such as secret/db")
+            }
             guard cluster || !acceptNewAddress else {
                 throw ValidationError("--accept-new-address needs --cluster")
             }
@@ -232,17 +288,18 @@ struct BackupCommand: AsyncParsableCommand {
             }
             guard cluster else {
                 var restore: NamespaceRestore = NamespaceRestore(
-                    claim.namespace, try machine.administration())
+                    claim.namespace, only: only, try machine.administration())
                 return try await restore.run(choice, confirm: ask)
             }
             try requireRoot()
             guard let restic = try source.restic() else { return }
             let say: @Sendable (String) -> Void = { remark("\($0)\n") }
+            let rehearsal: Rehearsal? = rehearse ? Rehearsal(allowing: allow) : nil
             let join: String = try await NodeUp(
                 defaults: NodeDefaults(name: name, address: address), token: nil, say: say
             )
             .restore(
-                ClusterRestore(from: restic, choice, isRehearsal: rehearse, say: say), confirm: ask)
+                ClusterRestore(from: restic, choice, rehearsal: rehearsal, say: say), confirm: ask)
             remark(
                 "Pods wait until their PVCs are restored; \"podmesh doctor\" says what each needs. "
                     + "To add other servers, run this on them:\n\n")
@@ -274,5 +331,12 @@ struct BackupCommand: AsyncParsableCommand {
                 if !yes { try confirm() }
             }
         }
+    }
+}
+
+extension Rehearsal.Allowance {
+    fileprivate static func parse(_ text: String) throws -> Self {
+        guard let allowance = Self(text) else { throw ValidationError("give \(forms)") }
+        return allowance
     }
 }

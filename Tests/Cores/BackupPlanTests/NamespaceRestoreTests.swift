@@ -32,6 +32,69 @@ import Testing
         #expect(plan.items.map(\.key.name) == ["data", "password", "web", "members", "db", "bare"])
     }
 
+    private func custom(_ kind: String, in group: String) -> Resource {
+        Resource(
+            group: group, version: "v1", plural: kind.lowercased() + "s", kind: kind,
+            isNamespaced: true)
+    }
+
+    @Test func `grants return to a namespace that exists only if they are named`() throws {
+        let open: JSON = ["spec": ["ingress": [[:]]]]
+        let grants = [
+            item(.roleBindings, "a"), item(.roles, "a"), item(.serviceAccounts, "a"),
+            item(.secrets, "token", ["type": "kubernetes.io/service-account-token"]),
+            item(.secrets, "join", ["type": "bootstrap.kubernetes.io/token"]),
+            item(.services, "public", ["spec": ["type": "LoadBalancer"]]), item(.ingresses, "a"),
+            item(custom("ReferenceGrant", in: "gateway.networking.k8s.io"), "a"),
+            item(.networkPolicies, "open", open),
+        ]
+        let others = [
+            item(.secrets, "db"), item(.services, "db"), item(databases, "db"),
+            item(.networkPolicies, "deny"),
+        ]
+        func created(_ named: [String]?, _ state: NamespaceSelection.State) throws -> [ObjectKey] {
+            let items = try named.flatMap(NamespaceRestorePlan(grants + others).items(named:))
+            return NamespaceSelection(missing: grants + others, named: items, state).created
+                .map(\.key)
+        }
+        func state(isolating app: JSON, _ type: JSON = "Ingress") -> NamespaceSelection.State {
+            let spec: JSON = ["podSelector": ["matchLabels": ["app": app]], "policyTypes": [type]]
+            return .present(
+                policies: [PolicyScope(["spec": spec])],
+                pods: [Pod(["metadata": ["labels": ["app": "web"]]])])
+        }
+        let present = state(isolating: "web")
+        #expect(try created(nil, present) == others.map(\.key))
+        // Without its only policy, the Pod would be open to all.
+        for state in [state(isolating: "other"), state(isolating: "web", "Egress")] {
+            #expect(try created(nil, state) == (grants.suffix(1) + others).map(\.key))
+        }
+        #expect(try created(nil, .deleted) == (grants + others).map(\.key))
+        #expect(try created(["secret/db"], present) == [others[0].key])
+        #expect(try created(grants.map(\.reference), present) == grants.map(\.key))
+    }
+
+    @Test func `objects are named as for kubectl, and a StatefulSet brings its PVCs`() throws {
+        let templates: JSON = ["spec": ["volumeClaimTemplates": [["metadata": ["name": "v"]]]]]
+        let plan = NamespaceRestorePlan([
+            item(.statefulSets, "db", templates), item(.persistentVolumeClaims, "v-db-0"),
+            item(.persistentVolumeClaims, "v-db-old-0"), item(.services, "web"),
+            item(custom("Service", in: "serving.knative.dev"), "web"), item(databases, "a"),
+            item(custom("Database", in: "example.org"), "a"),
+        ])
+        func created(_ names: String...) throws -> [String]? {
+            try plan.items(named: names).map {
+                NamespaceSelection(missing: plan.items, named: $0, .deleted).created
+                    .map(\.reference)
+            }
+        }
+        #expect(try created("sts/db") == ["PersistentVolumeClaim/v-db-0", "StatefulSet/db"])
+        #expect(try created("services/web") == ["Service/web"])
+        #expect(try created("database.example.org/a") == ["Database.example.org/a"])
+        #expect(try created("svc/web", "secret/none") == nil)
+        #expect(throws: StorageError.self) { try created("database/a") }
+    }
+
     @Test func `an object is created without its owners, and then linked to their new UIDs`() {
         let secret = item(.secrets, "password", owned)
         #expect(secret.candidates == [secret.key.emptyObject])

@@ -35,6 +35,7 @@ struct OneMachine {
     var proxyRules: ProxyRules? { proxy?.rules }
     private(set) var areRulesProvisional: Bool?
     private(set) var policyRules: [PolicyRules] = []
+    private(set) var rehearsalRules: RehearsalRules?
     private(set) var routes: [PodRoute]?
     private(set) var renewals: [IdentityBook.RenewalReason] = []
     /// Questions to webhooks, each with the number of the write that waits for the answer.
@@ -180,6 +181,7 @@ struct OneMachine {
                 case .setProxyRules(let newest, let isProvisional):
                     (proxy, areRulesProvisional) = (newest, isProvisional)
                 case .setPolicyRules(let rules): policyRules.append(rules)
+                case .setRehearsalRules(let rules): rehearsalRules = rules
                 case .setRoutes(let newest): routes = newest
                 case .renewCertificates(let reason): renewals.append(reason)
                 case .callWebhook(let number, let call): webhookCalls.append((number, call))

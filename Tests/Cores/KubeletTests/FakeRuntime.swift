@@ -278,7 +278,7 @@ struct FakeRuntime {
             case .nfs(_, let path, _): directories.insert(path)
             case .localVolume(let mount): directories.insert(mount.path)
             case .provisionedVolume(let path, _): directories.insert(path)
-            case .hostPath, .subPath, .group, .kubeletDirectory: break
+            case .hostPath, .expectedData, .subPath, .group, .kubeletDirectory: break
             }
         }
     }

@@ -57,6 +57,20 @@ import Testing
         #expect(number[.systemFileNumber] as? Int == again[.systemFileNumber] as? Int)
     }
 
+    @Test func `only a file is expected data, and it is expected only once`() async throws {
+        let check = PreparationStep.expectedData(path: path("v"), proof: path("p/1"), reason: "")
+        #expect(await code(check, .hostPath(path: path("v"), type: "DirectoryOrCreate")) != nil)
+        #expect(!FileManager.default.fileExists(atPath: path("v")))
+        try await prepare(.directory(path: path("v/lost+found"), mode: 0o700, group: nil))
+        #expect(await code(check) == .misconfigured)
+        try await prepare(.touch(path: path("v/a/row"), mode: 0o644), check)
+        let file = PreparationStep.expectedData(
+            path: path("v/a/row"), proof: path("p/2"), reason: "")
+        #expect(await code(file) == .misconfigured)
+        try FileManager.default.removeItem(atPath: path("v"))
+        #expect(await code(check) == nil)
+    }
+
     @Test func `a file set is replaced as a whole`() async throws {
         func file(_ path: RelativePath, _ text: String) -> VolumeFile {
             VolumeFile(path: path, content: Array(text.utf8), mode: 0o600)

@@ -20,7 +20,7 @@ package struct NamespaceRestorePlan: Sendable {
         package var title: String { "\(key.resource.kind) \(key.name)" }
 
         /// With the API group, which tells a built-in resource from a CRD's.
-        fileprivate var resource: String { "\(key.resource.group)/\(key.resource.plural)" }
+        var resource: String { "\(key.resource.group)/\(key.resource.plural)" }
     }
 
     private static let first: [String] = [

@@ -157,6 +157,9 @@ package enum PreparationStep: Sendable, Equatable {
     /// `DirectoryOrCreate`); fails with ``RuntimeError/Code/invalidArgument`` and Kubernetes'
     /// words, such as `hostPath type check failed: /x is not a directory`.
     case hostPath(path: String, type: String)
+    /// Fails with `reason` unless `path` holds data, or has done so at an earlier check, which
+    /// leaves the file `proof`.
+    case expectedData(path: String, proof: String, reason: String)
     /// Binds a folder or file inside a volume to `target`, in place of what was bound there. It
     /// is made as a folder when it is missing. No link, not even one that a container changes
     /// meanwhile, leads out of the volume; failures are
@@ -175,6 +178,7 @@ package enum PreparationStep: Sendable, Equatable {
             .fileSet(let path, _, _), .nfs(_, let path, _), .hostPath(let path, _),
             .provisionedVolume(let path, _):
             [path]
+        case .expectedData(let path, let proof, _): [path, proof]
         case .localVolume(let mount): [mount.source, mount.path]
         case .subPath(let volume, _, let target, _): [volume, target]
         case .kubeletDirectory(let uid, let volumes): [uid] + volumes.flatMap { [$0.key, $0.value] }

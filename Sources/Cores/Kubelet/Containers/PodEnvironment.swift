@@ -15,6 +15,13 @@ struct PodSources {
     var documents: [ObjectKey: JSON?]
     /// By namespace and name.
     var services: [String: [String: JSON]]
+    var rehearsal: Rehearsal?
+    var expectedData: ExpectedData = ExpectedData()
+
+    /// Pods that wait for a change of these try again by themselves.
+    mutating func follow(_ settings: ClusterSettings) {
+        (rehearsal, expectedData) = (Rehearsal(settings), ExpectedData(settings))
+    }
 
     mutating func setServices(_ all: [JSON], in namespace: String) {
         services[namespace] = Dictionary(

@@ -18,10 +18,13 @@ struct VolumeError: Error, Equatable {
 struct PodPaths: Sendable, Equatable {
     let directory: String
     let logDirectory: String
+    /// Records where this node has found ``ExpectedData``; shared by all Pods.
+    let restoredDirectory: String
 
     init(namespace: String, name: String, uid: String, _ configuration: KubeletConfiguration) {
         directory = "\(configuration.podRoot)/\(uid)"
         logDirectory = "\(configuration.podLogRoot)/\(namespace)_\(name)_\(uid)"
+        restoredDirectory = "\(configuration.podRoot).restored"
     }
 
     var hostsFile: String { "\(directory)/etc-hosts" }
@@ -73,8 +76,10 @@ struct PodVolumes {
         for volume in pod.mountedVolumes {
             do throws(VolumeError) {
                 let own = try self.steps(for: volume, &room)
-                if let refusal = refusal(of: volume) { throw refusal }
-                steps += own
+                if let refusal = refusal(of: volume) ?? rehearsalRefusal(of: volume) {
+                    throw refusal
+                }
+                steps += expectingData(in: volume, own)
                 if let (name, path) = dataDirectory(of: volume) { shown[name] = path }
             } catch {
                 guard present.contains(volume["name"]?.string ?? "") else { throw error }

@@ -6,7 +6,7 @@ import Foundation
 import HostSystem
 import JSON
 package import NodeConfiguration
-import Objects
+package import Objects
 import PKI
 import ReplicatedStorage
 import Store
@@ -17,15 +17,17 @@ import StoreViews
 package struct ClusterRestore: Sendable {
     private let restic: ResticProcess
     private let choice: BackupChoice
-    private let isRehearsal: Bool
+    private let rehearsal: Rehearsal?
     private let say: @Sendable (String) -> Void
 
     package init(
-        from restic: ResticProcess, _ choice: BackupChoice, isRehearsal: Bool,
+        from restic: ResticProcess, _ choice: BackupChoice, rehearsal: Rehearsal?,
         say: @escaping @Sendable (String) -> Void
     ) {
-        (self.restic, self.choice, self.isRehearsal, self.say) = (restic, choice, isRehearsal, say)
+        (self.restic, self.choice, self.rehearsal, self.say) = (restic, choice, rehearsal, say)
     }
+
+    private var isRehearsal: Bool { rehearsal != nil }
 
     /// Whether an earlier run has written the data directory. Throws if that is another cluster's.
     package func isDone(in configuration: MachineConfiguration) throws -> Bool {
@@ -54,6 +56,7 @@ package struct ClusterRestore: Sendable {
     /// - Parameter confirm: throws to leave everything as it is.
     package func run(_ configuration: MachineConfiguration, confirm: () throws -> Void) async throws
     {
+        if isRehearsal { try checkRehearsal(configuration) }
         say("Reading the repository.")
         let backups: [StoredBackup] = try await restic.listPatiently(say: say)
         let origin: StoredBackup = try ClusterRestorePlan.choose(among: backups, choice)
@@ -72,7 +75,10 @@ package struct ClusterRestore: Sendable {
         plan.use(
             repository: restic.location, credentials: restic.credentials.data, settings: settings,
             secret: ResticSettings(settings).flatMap { snapshot[$0.secret]?.object })
+        let (store, expected): (StoreCore, ExpectedData) = try archive.prepared(
+            with: plan.changes, rehearsal: rehearsal, by: configuration.name)
         say(summary(plan, origin, objectCount: snapshot.count))
+        for notice in [expected.notice, rehearsalNotice].compactMap({ $0 }) { say(notice) }
         try confirm()
         // An interrupted run has left files without an identity, which no daemon can have used.
         if try DataDirectory.clusterID(of: configuration.dataDirectory) != nil,
@@ -80,12 +86,29 @@ package struct ClusterRestore: Sendable {
         {
             _ = try DataDirectory.forget(configuration.dataDirectory)
         }
-        let operations: [Store.Operation] = plan.changes.map { key, json in
-            var stored: JSON? = json
-            stored?["metadata"]?["resourceVersion"] = .none
-            return stored.map { .put(Key(key), $0.bytes) } ?? .delete(Key(key))
-        }
-        try archive.restore(configuration, applying: operations, at: .now)
+        try SnapshotArchive.restore(
+            store, archive.metadata, as: configuration, oldFolder: nil,
+            Succession(store, oldFolder: nil), at: .now)
+    }
+
+    /// The file may be a copy of one of the original's.
+    private func checkRehearsal(_ configuration: MachineConfiguration) throws {
+        let fields: [(name: String, value: String)] = [
+            ("api.virtualAddress", configuration.api.virtualAddress),
+            ("backup.copyCommand", configuration.backup.copyCommand),
+        ]
+        guard let field = fields.first(where: { !$0.value.isEmpty }) else { return }
+        throw StorageError(
+            "a rehearsal must not share \(field.name) with production; remove that field from this "
+                + "machine's configuration")
+    }
+
+    private var rehearsalNotice: String? {
+        guard let allowed = rehearsal?.allowances.map(\.description) else { return nil }
+        return "As a rehearsal, it never writes to the repository, takes none of the cluster's "
+            + "addresses, and its Pods reach nothing outside of it. "
+            + (allowed.isEmpty ? "" : "The exceptions are \(allowed.joined(separator: ", ")). ")
+            + "See \"podmesh backup allow --help\"."
     }
 
     private func summary(_ plan: ClusterRestorePlan, _ origin: StoredBackup, objectCount: Int)
@@ -94,8 +117,7 @@ package struct ClusterRestore: Sendable {
         """
         This machine becomes the first node of the cluster as it was at \(origin.time.rfc3339), \
         with \(objectCount) objects and a new CA. \
-        \(isRehearsal ? "As a rehearsal, it never writes to the repository. " : "")Nothing is \
-        overwritten: a volume that has survived keeps its data.\
+        Nothing is overwritten: a volume that has survived keeps its data.\
         \(plan.lines.isEmpty ? "" : " The others are restored from:")
         """ + plan.lines.map { "\n    \($0)" }.joined()
     }

@@ -19,17 +19,22 @@ package struct NamespaceRestore {
 
     private let administration: BackupAdministration
     private let namespace: ObjectKey
+    /// As `KIND/NAME`; empty for all objects.
+    private let references: [String]
     private var failures: [String] = []
 
     private var api: StorageAPI { administration.api }
 
-    package init(_ name: String, _ administration: BackupAdministration) {
+    package init(_ name: String, only references: [String], _ administration: BackupAdministration)
+    {
+        self.references = references
         (namespace, self.administration) = (ObjectKey(.namespaces, name: name), administration)
     }
 
     /// - Parameter confirm: throws to leave everything as it is.
     package mutating func run(_ choice: BackupChoice, confirm: () throws -> Void) async throws {
-        guard try await api.get(namespace)?["metadata"]?["deletionTimestamp"] == nil else {
+        let present: JSON? = try await api.get(namespace)
+        guard present?["metadata"]?["deletionTimestamp"] == nil else {
             throw StorageError(
                 "namespace \(namespace.name) is being deleted; wait until it is gone")
         }
@@ -40,10 +45,18 @@ package struct NamespaceRestore {
         let sources: RestoreSources = RestoreSources(
             all, origin, snapshot[BackupLedger.key]?.object.map(BackupLedger.init),
             until: choice.limit)
-        let items: [Item] = NamespaceRestorePlan(self.items(in: snapshot)).items
-        var missing: [Item] = []
-        for item in items where try await api.get(item.key) == nil { missing.append(item) }
-        let claims: [VolumeClaim] = items.filter { $0.key.resource == .persistentVolumeClaims }
+        let saved: [Item] = items(in: snapshot)
+        let whole: NamespaceRestorePlan = NamespaceRestorePlan(saved)
+        let named: [Item]? = references.isEmpty ? nil : try whole.items(named: references)
+        var absent: [Item] = []
+        for item in whole.items where try await api.get(item.key) == nil { absent.append(item) }
+        let selection: NamespaceSelection = NamespaceSelection(
+            missing: absent, named: named, try await state(of: present, saved))
+        let missing: [Item] = selection.created
+        // A PVC that exists may be that of an interrupted run.
+        let wanted: [Item] = NamespaceSelection(missing: whole.items, named: named, .deleted)
+            .created
+        let claims: [VolumeClaim] = wanted.filter { $0.key.resource == .persistentVolumeClaims }
             .map { VolumeClaim($0.json) }
         var (requests, lines): ([ObjectKey: RestoreRequest], [String]) = ([:], [])
         for claim in claims {
@@ -52,12 +65,34 @@ package struct NamespaceRestore {
             requests[claim.key] = request
             lines.append(line)
         }
-        lines += sources.lines(besides: Set(claims.map(\.title)), in: namespace.name)
+        if named == nil {
+            lines += sources.lines(besides: Set(claims.map(\.title)), in: namespace.name)
+        }
+        let options: String =
+            (choice.series.map { " --series \($0)" } ?? "")
+            + (choice.limit.map { " --at \($0.rfc3339)" } ?? "")
         administration.say(
-            "Namespace \(namespace.name) had \(items.count) objects at \(origin.time.rfc3339). "
-                + "This creates the \(missing.count) that are missing, and overwrites nothing."
+            "Namespace \(namespace.name) had \(whole.items.count) objects at \(origin.time.rfc3339)"
+                + (named == nil ? ". " : ", and you have named \(references.count). ")
+                + selection.text(namespace: namespace.name, options: options)
+                + (lines.isEmpty ? "" : "\nThe data of its PVCs:")
                 + lines.map { "\n    \($0)" }.joined())
         try confirm()
+        try await restore(missing, of: whole, claims, requests)
+        guard failures.isEmpty else {
+            throw StorageError(
+                "not everything is back; remove the causes, and repeat the command:"
+                    + failures.map { "\n    \($0)" }.joined())
+        }
+        administration.say(
+            "The objects of namespace \(namespace.name) are restored"
+                + (selection.withheld.isEmpty ? "." : ", but for the grants that are LEFT OUT."))
+    }
+
+    private mutating func restore(
+        _ missing: [Item], of whole: NamespaceRestorePlan, _ claims: [VolumeClaim],
+        _ requests: [ObjectKey: RestoreRequest]
+    ) async throws {
         // A workload must not start before all PVCs are held, or it might create empty ones.
         for item in missing where item.key == namespace {
             try await api.perform(.create(.namespaces, item.json.recreated))
@@ -74,21 +109,24 @@ package struct NamespaceRestore {
             restoring.append((try await administration.record(request), request.backup))
         }
         for item in missing { await create(item) }
-        try await link(items)
+        try await link(whole.items)
         for (claim, backup) in restoring {
             do { try await administration.follow(claim, backup) } catch {
                 failures.append("\(error)")
             }
         }
-        guard failures.isEmpty else {
-            throw StorageError(
-                "not everything is back; remove the causes, and repeat the command:"
-                    + failures.map { "\n    \($0)" }.joined())
-        }
-        administration.say("The objects of namespace \(namespace.name) are restored.")
     }
 
-    /// The newest of the cluster's snapshots that has the namespace.
+    private func state(of present: JSON?, _ saved: [Item]) async throws -> NamespaceSelection.State
+    {
+        // An interrupted run may have created it.
+        guard let present, !isUnlinked(present) else { return .deleted }
+        let former: [Pod] = saved.filter { $0.key.resource == .pods }.map { Pod($0.json) }
+        return try await .present(
+            policies: api.list(in: namespace.name), pods: former + api.list(in: namespace.name))
+    }
+
+    /// The newest of the cluster's snapshots that has the namespace, and the named objects.
     private func find(_ all: [StoredBackup], _ choice: BackupChoice, _ objects: BackupObjects)
         async throws -> (StoredBackup, Snapshot)
     {
@@ -97,11 +135,18 @@ package struct NamespaceRestore {
         while let origin = try rest.choose(choice, objects.ledger) {
             let snapshot: Snapshot = try restic.archive(of: origin).store.snapshot
             if let found = snapshot[namespace]?.object,
-                found["metadata"]?["deletionTimestamp"] == nil
+                found["metadata"]?["deletionTimestamp"] == nil,
+                try NamespaceRestorePlan(items(in: snapshot)).items(named: references) != nil
             {
                 return (origin, snapshot)
             }
             rest.removeAll { $0.id == origin.id }
+        }
+        guard references.isEmpty else {
+            let names: String = references.joined(separator: " and ")
+            throw StorageError(
+                "namespace \(namespace.name) has no backup with \(names)\(choice.text). "
+                    + "Without --only, the command lists what it can restore")
         }
         throw StorageError("namespace \(namespace.name) has no backup\(choice.text)")
     }

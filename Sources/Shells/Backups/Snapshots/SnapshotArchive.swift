@@ -4,6 +4,7 @@ import ClusterSetup
 import Crypto
 import Daemon
 package import Disk
+import Foundation
 import Gossip
 package import HostSystem
 import JSON
@@ -94,33 +95,37 @@ package struct SnapshotArchive: Sendable {
     /// `oldFolder` is the data folder of any machine of the old cluster: its key opens the
     /// authority's, so that certificates and kubeconfigs stay good. Without it the cluster gets a
     /// new authority.
+    ///
+    /// - Returns: what to tell of the data that the snapshot lacks.
     package func restore(
         _ configuration: MachineConfiguration, oldFolder: String?, _ succession: Succession,
         at now: WallTime
-    ) throws(ShellError) {
+    ) throws(ShellError) -> String? {
         // The original may still run, so this cluster gets a series of backups of its own.
-        var changed: StoreCore = store
-        if let old = store.snapshot[BackupLedger.key]?.object {
-            var ledger: JSON = old.merged(
+        let ledger: JSON? = store.snapshot[BackupLedger.key]?.object.map { old in
+            old.merged(
                 with: BackupLedger(configMap: old)
                     .patch(beginning: BackupLedger.randomSeries(), isShared: false))
-            ledger["metadata"]?["resourceVersion"] = .none
-            try changed.commit([.put(Key(BackupLedger.key), ledger.bytes)], by: configuration.name)
         }
+        let (changed, expected): (StoreCore, ExpectedData) = try prepared(
+            with: ledger.map { [(BackupLedger.key, $0)] } ?? [], rehearsal: nil,
+            by: configuration.name)
         try Self.restore(
             changed, metadata, as: configuration, oldFolder: oldFolder, succession, at: now)
+        return expected.notice
     }
 
-    /// With a new CA, and with changes to the snapshot's objects.
-    func restore(
-        _ configuration: MachineConfiguration, applying operations: [Store.Operation],
-        at now: WallTime
-    ) throws(ShellError) {
+    /// The Store that a restored cluster starts with: these changes, of which nil deletes an
+    /// object, and the ``RestoreSafeguards``.
+    func prepared(
+        with changes: [(key: ObjectKey, json: JSON?)], rehearsal: Rehearsal?, by name: MachineName
+    ) throws(ShellError) -> (StoreCore, ExpectedData) {
         var changed: StoreCore = store
-        for operation in operations { try changed.commit([operation], by: configuration.name) }
-        try Self.restore(
-            changed, metadata, as: configuration, oldFolder: nil,
-            Succession(changed, oldFolder: nil), at: now)
+        for (key, json) in changes { try changed.commit(json, at: key, by: name) }
+        let safeguards: RestoreSafeguards = RestoreSafeguards(
+            changed.snapshot, rehearsal: rehearsal, uid: UUID().uuidString.lowercased())
+        for (key, json) in safeguards.changes { try changed.commit(json, at: key, by: name) }
+        return (changed, safeguards.expectedData)
     }
 
     static func restore(
@@ -160,6 +165,14 @@ package struct SnapshotArchive: Sendable {
 }
 
 extension StoreCore {
+    fileprivate mutating func commit(
+        _ json: JSON?, at key: ObjectKey, by name: MachineName
+    ) throws(ShellError) {
+        var stored: JSON? = json
+        stored?["metadata"]?["resourceVersion"] = .none
+        try commit([stored.map { .put(Key(key), $0.bytes) } ?? .delete(Key(key))], by: name)
+    }
+
     fileprivate mutating func commit(
         _ operations: [Store.Operation], by name: MachineName
     ) throws(ShellError) {

@@ -56,6 +56,8 @@ enum PodFiles {
             try LocalVolumeIdentity(path: path).verify(isNew: mayCreate)
         case .hostPath(let path, let type):
             try HostPath.check(path, type: type)
+        case .expectedData(let path, let proof, let reason):
+            try HostPath.expectData(at: path, proof: proof, reason: reason)
         case .emptyDirectory(let path, let group):
             try makeEmptyDirectory(path, group: group)
         case .group(let path, let group, let onlyOnMismatch):

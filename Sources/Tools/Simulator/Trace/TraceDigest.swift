@@ -79,6 +79,7 @@ enum TraceDigest {
             }
         case .setProxyRules(let proxy, _): digest.mix(proxy.rules.script)
         case .setPolicyRules(let rules): digest.mix(rules.script(replacing: nil))
+        case .setRehearsalRules(let rules): digest.mix(rules?.script ?? "")
         case .sweepConnections(let sweep): digest.mix("\(sweep.servers.count) \(sweep.probed)")
         case .guardPods(let pods):
             for pod in pods { digest.mix(pod.uid) }

@@ -141,6 +141,7 @@ enum TraceText {
         case .setRoutes(let routes): "\(routes.count) routes"
         case .setProxyRules(let proxy, _): "proxy rules, \(proxy.rules.script.utf8.count) B"
         case .setPolicyRules(let rules): "policy rules, \(rules.chains.count) chains"
+        case .setRehearsalRules(let rules): rules == nil ? "no rehearsal" : "rehearsal rules"
         case .sweepConnections(let sweep):
             "resets to \(sweep.servers.count), from \(sweep.clients.count); probes \(sweep.probed)"
         case .announceAddresses(let addresses): "announces \(addresses)"

@@ -72,7 +72,8 @@ extension World {
         case .setPolicyRules(let rules): machine.load(rules)
         case .sweepConnections(let sweep): sweepConnections(sweep, on: machine)
         case .podFenced: disturbances.fencedPods += 1
-        case .setRoutes, .setProxyRules, .zoneChanged, .guardMounts, .recalled: break
+        case .setRoutes, .setProxyRules, .setRehearsalRules, .zoneChanged, .guardMounts, .recalled:
+            break
         case .announceAddresses(let addresses): machine.announced = addresses
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1

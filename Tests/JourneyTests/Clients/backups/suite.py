@@ -8,6 +8,7 @@ import time
 from contextlib import closing
 from itertools import pairwise
 
+import rehearsal
 import workers
 from checks import check, equal, eventually, expect, run
 from kubectl import Kubectl
@@ -338,6 +339,29 @@ def delete_and_restore_shop(scene):
     eventually("it starts on its data", lambda: equal(shop("logs", "app-0"), "orders\n"))
 
 
+def restore_one_secret(scene):
+    shop = Kubectl("shop")
+    may_read = ["auth", "can-i", "get", "secrets", "--as=alice"]
+    shop(*may_read)
+    shop("create", "secret", "generic", "db")
+    shop("create", "configmap", "other")
+    shell("podmesh backup now")
+    shop("delete", "rolebinding/alice", "secret/db", "configmap/other")
+    text = scene.follow("--namespace shop", "--yes")
+    shop(*may_read, code=1)
+    created, left_out = text.split("LEFT OUT")[:2]
+    expect("Secret/db" in created and "RoleBinding/alice" in left_out, text)
+    shop("delete", "secret/db", "configmap/other")
+    # The newest backup lacks them all.
+    shell("podmesh backup now")
+    scene.follow("--only secret/db", "--yes", says="the 1 that")
+    shop("get", "secret/db")
+    shop("get", "configmap/other", code=1)
+    scene.follow("--only secret/db", "secret/typo", fails=True, says="has no backup with")
+    scene.follow("--only secret/db", "rolebinding/alice --yes")
+    shop(*may_read)
+
+
 @check
 def namespace():
     with Scene() as scene:
@@ -352,7 +376,9 @@ def namespace():
         patch = {"metadata": {"ownerReferences": [owner | {"uid": service["metadata"]["uid"]}]}}
         shop("patch", "secret", "owned", "--patch", json.dumps(patch))
         shop("patch", "sa", "default", "--patch", '{"imagePullSecrets": [{"name": "owned"}]}')
+        shop("create", "rolebinding", "alice", "--clusterrole=edit", "--user=alice")
         delete_and_restore_shop(scene)
+        restore_one_secret(scene)
         scene.follow("--namespace shop", "--yes", says="the 0 that are missing")
         restored = shop.get("service", "app")
         equal(restored["spec"], service["spec"])
@@ -438,6 +464,6 @@ def restore_on_spare(scene):
     reset_spare()
 
 
-for each in workers.CHECKS:
+for each in [rehearsal.safeguards, *workers.CHECKS]:
     check(each)
 run()

@@ -256,8 +256,19 @@ extension Evaluation {
         return nil
     }
 
-    /// A Service is reached through one of its ready Pods.
+    /// A rehearsal calls no webhook outside of it.
     func address(of server: WebhookServer) throws(StatusError) -> (host: String, port: Int) {
+        let found: (host: String, port: Int) = try locate(server)
+        let settings: JSON = snapshot[ClusterSettings.key.storeKey]?.json ?? [:]
+        guard let rehearsal = Rehearsal(ClusterSettings(settings)) else { return found }
+        let nodes: [Node] = snapshot.list(.all(of: .nodes)).map { Node($0.document.json) }
+        guard let refusal = rehearsal.refusal(ofWebhookAt: found.host, nodes: nodes)
+        else { return found }
+        throw StatusError(.serviceUnavailable, refusal)
+    }
+
+    /// A Service is reached through one of its ready Pods.
+    private func locate(_ server: WebhookServer) throws(StatusError) -> (host: String, port: Int) {
         switch server.place {
         case .url(let url): return (url.host, url.port ?? 443)
         case .service(let namespace, let name, let port, _):

@@ -55,6 +55,7 @@ extension NodeCore {
     mutating func restartKubeletView(at now: Instant) {
         let name = configuration.name.text
         observed.hasStarted = true
+        stepKubelet(.settings(ClusterSettings(object(ClusterSettings.key) ?? [:])), at: now)
         var pods = boundPods.map { ($0, $1 as JSON?) }
         let present = Set(pods.map(\.0))
         for key in kubelet.podKeys where !present.contains(key) { pods.append((key, nil)) }

@@ -2,6 +2,7 @@ import APIResources
 import Base
 import Gossip
 import JSON
+import Kubelet
 import Objects
 import Services
 import Store
@@ -43,7 +44,7 @@ extension NodeCore {
             connections.note(json.map(Node.init), named: key.name, at: now)
         }
         for (key, json) in objects {
-            if key == ClusterSettings.key { reloadSettings() }
+            if key == ClusterSettings.key { reloadSettings(at: now) }
             guard key.resource == .nodes else { continue }
             if key.name == configuration.name.text {
                 guard RouteTable.OwnNode(json) == routes.own else {
@@ -60,6 +61,7 @@ extension NodeCore {
             routes.set(route, ofNode: key.name)
         }
         routes.publish(into: &out)
+        publishRehearsal(into: &out)
     }
 
     /// Only from a Store that has been current: an older one may lack Nodes, or their WireGuard
@@ -78,11 +80,14 @@ extension NodeCore {
         // Gossip may have told of a worker's offer before the Store had its Node's labels.
         for member in gossip.sortedMembers where member.isWorker { noteAnnouncer(member, at: now) }
         reloadPinning()
-        reloadSettings()
+        reloadSettings(at: now)
+        publishRehearsal(into: &out)
     }
 
-    private mutating func reloadSettings() {
+    private mutating func reloadSettings(at now: Instant) {
         let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
+        routes.rehearsal.current = Rehearsal(settings)
+        stepKubelet(.settings(settings), at: now)
         connections.setEnabled(settings.resetsConnections)
         services.setFixedNames(settings[.dnsHosts])
         reloadLoadBalancer()

@@ -29,6 +29,7 @@ struct RouteTable: Sendable {
     private var published: [PodRoute]?
     private var isStale: Bool = false
     var own: OwnNode = OwnNode(.none)
+    var rehearsal: RehearsalState = RehearsalState()
 
     var isLoaded: Bool { published != nil }
 

@@ -79,11 +79,18 @@ extension ServerCore {
 
     mutating func reviewVirtualAddress(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         isAddressStale = false
-        let view = VirtualAddress.View(
+        var view = VirtualAddress.View(
             leadingTerm: raft.role == .leader ? raft.term : nil,
             rivals: virtualAddress.otherHolders.filter { liveness.isAlive($0.key) }.values.sorted(),
             mustYield: node.isLeaving || raft.leader.map { !honoursLeases($0) } ?? false,
             leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
+        // The address is the original's. The settings are parsed only when it would be taken.
+        if virtualAddress.term == nil, view.leadingTerm != nil, view.rivals.isEmpty,
+            let settings = node.store.snapshot[ClusterSettings.key]?.object,
+            Rehearsal(ClusterSettings(settings)) != nil
+        {
+            view.mustYield = true
+        }
         guard let holds = virtualAddress.review(view, at: now) else { return }
         out.append(.holdVirtualAddress(holds))
         node.addressTerm = virtualAddress.term

@@ -116,7 +116,7 @@ struct SharedView: Sendable {
         case "configmaps":
             let fields: [ClusterSettings.Field] = [
                 .loadBalancer, .pool, .allNodeAddresses, .enabledByDefault, .resetConnections,
-                .dnsHosts,
+                .dnsHosts, .rehearsal, .rehearsalAllows, .expectedData,
             ]
             return Self.parts(name + fields.map { ["data", $0.rawValue] }, of: json)
         case Keyring.key.resource:
