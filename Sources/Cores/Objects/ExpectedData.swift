@@ -19,7 +19,7 @@ package struct ExpectedData: Sendable, Equatable {
 
     package init(_ settings: ClusterSettings) {
         guard let text = settings[.expectedData], let json = try? JSON(parsing: Array(text.utf8)),
-            let id = json["id"]?.string, DNSName.isSubdomain(id)
+            let id = json["uid"]?.string, DNSName.isSubdomain(id)
         else { return }
         restoreID = id
         for (path, names) in json["paths"]?.object ?? [:] {
@@ -75,7 +75,7 @@ package struct ExpectedData: Sendable, Equatable {
         let members: [(String, JSON)] = paths.map { path in
             (path, .array((nodes[ExactText(path)] ?? []).sorted().map(JSON.string)))
         }
-        let json: JSON = ["id": .string(restoreID), "paths": .object(JSONObject(members))]
+        let json: JSON = ["uid": .string(restoreID), "paths": .object(JSONObject(members))]
         return json.text
     }
 

@@ -47,12 +47,16 @@ import Testing
         }
     }
 
-    @Test(arguments: ["hostNetwork", "nfs:nas", "nfs:claimed"])
+    @Test(arguments: ["hostNetwork", "nfs:nas", "nfs:claimed", "webhook:registry"])
     func `a rehearsal's Pod waits until its way out is allowed`(text: String) throws {
         let allowance = try #require(Rehearsal.Allowance(text))
         set(Rehearsal(allowing: [.nfs(server: "other"), .loadBalancer]).fields)
         switch text {
         case "hostNetwork": world.apply(makePod(spec: ["hostNetwork": true]))
+        case "webhook:registry":
+            let hook: JSON = ["preStop": ["httpGet": ["host": "registry", "port": 80]]]
+            let container: JSON = ["name": "web", "image": "busybox", "lifecycle": hook]
+            world.apply(makePod(spec: ["containers": [container]]))
         case "nfs:nas": world.apply(pod(["nfs": ["server": "nas", "path": "/"]]))
         default: world.apply(addVolume(["nfs": ["server": "claimed", "path": "/"]]).pod)
         }

@@ -247,12 +247,8 @@ extension PodLifecycle {
     private func sandboxFault(_ turn: PodTurn) -> String? {
         // The Pod waits instead of failing, or its controller would replace it without end.
         if let reason: String = pod.missingDevices ?? NULSearch.fault(in: pod) { return reason }
-        // No rule can tell its packets from the node's own. A static Pod is from no backup.
-        if pod.usesHostNetwork, !isStatic,
-            let refusal = turn.sources.rehearsal?.refusal(of: .hostNetwork)
-        {
-            return "the Pod uses the host's network, but \(refusal)"
-        }
+        // A static Pod is from no backup.
+        if !isStatic, let refusal = turn.sources.rehearsal?.refusal(of: pod) { return refusal }
         if pod.hasOwnUsers {
             // A runtime that knows nothing of them would give the Pod the machine's users.
             let handler = builder(turn).runtimeHandler
