@@ -12,6 +12,8 @@ struct Coordinator: Sendable {
     private var volumesDue: Instant = .zero
     private var reportDue: Instant = .zero
     private var reportStart: Instant = .zero
+    /// Until then, a change in the lost nodes counts as flapping, and postpones no report.
+    private var calmAt: Instant = .zero
     /// The images that had a PersistentVolume before the report's look, and before the listing.
     private var expected: (report: Set<String>, listing: Set<String>) = ([], [])
     /// The sizes that tasks have asked for since the listing began, which it may not show.
@@ -29,8 +31,11 @@ struct Coordinator: Sendable {
     mutating func onChange(from old: StorageView, to new: StorageView, at now: Instant) {
         if old.cluster?.version != new.cluster?.version { (volumesDue, reportDue) = (now, now) }
         if old.cluster?.fsid != new.cluster?.fsid { trimmedEpoch = 0 }
-        // Not at once: the failover needs the CPU more.
-        if old.lost != new.lost { reportDue = now + .seconds(10) }
+        if old.lost != new.lost {
+            // Not at once: the failover needs the CPU more.
+            reportDue = min(now < calmAt ? reportDue : .distantFuture, now + .seconds(10))
+            calmAt = now + .seconds(30)
+        }
         if old.lostClients != new.lostClients { attachmentsDue = now }
         if old.objects.version != new.objects.version { (attachmentsDue, volumesDue) = (now, now) }
     }

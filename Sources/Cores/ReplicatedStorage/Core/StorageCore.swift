@@ -96,7 +96,7 @@ package struct StorageCore: Sendable {
                 for task in OverrunGuard.kills(newest, on: node) { runner.start(task, &out) }
             }
             view = newest
-            relayVerdicts(&out)
+            relayVerdicts(at: now, &out)
         case .finished(let ticket, let result):
             if let (task, result) = runner.onFinished(ticket, result, at: now, &out) {
                 onEnded(task, result, at: now, &out)
@@ -119,18 +119,16 @@ package struct StorageCore: Sendable {
         coordinator.advance(view, &runner, at: now, &out)
         coordinator.noteStarted(runner.startBacklog(&out))
         // What is due and has not begun waits for a result, or for another view.
-        let rounds: [Instant] = [member.due, clients.due, flapping.due]
+        let rounds: [Instant] = [member.due, clients.due, flapping.due, relay.retryDue]
         deadline = (coordinator.deadlines + readers.deadlines + rounds).filter { $0 > now }.min()
     }
 
-    private mutating func relayVerdicts(_ out: inout Outbox<StorageEffect>) {
-        guard let cluster = view.cluster else { return }
-        let osds: [Int64] = relay.osds(of: cluster, alive: view.alive, lost: view.lost, on: node)
-        guard !osds.isEmpty else { return }
-        out.append(.log("marking the OSDs of lost nodes down: \(osds)"))
-        runner.start(StorageTask(.verdict, [.markDown(osds: osds)]), &out)
-        for member in cluster.members where cluster.isSharing && osds.contains(member.osd) {
-            runner.start(StorageTask(.verdict, [.failMetadataServer(node: member.name)]), &out)
+    private mutating func relayVerdicts(at now: Instant, _ out: inout Outbox<StorageEffect>) {
+        for action in relay.actions(view, on: node, at: now) {
+            if case .markDown(let osds) = action {
+                out.append(.log("marking the OSDs of lost nodes down: \(osds)"))
+            }
+            runner.start(StorageTask(.verdict, [action]), &out)
         }
     }
 
@@ -150,6 +148,7 @@ package struct StorageCore: Sendable {
         if task.lane == .keys, let next = keys.onEnded(result, view, at: now) {
             runner.start(next, &out)
         }
+        if task.lane == .verdict, case .failure = result { relay.onFailed(task.actions, at: now) }
         switch result {
         case .success(.shared(let osd, let shared)):
             for task in overruns.tasks(osd, shared, view, at: now) where !runner.isBusy(task.lane) {
