@@ -49,7 +49,7 @@ struct BackupJob: Sendable {
         (settings, ledger) = (planner.settings, planner.ledger)
         target = planner.view.objects.claim(of: subject)
         label = BackupLabel(of: target, by: "\(node)@\(planner.view.address)", in: ledger)
-        outcome = BackupOutcome(subject, planner)
+        outcome = BackupOutcome(subject, planner, label)
         let idle: Set<String> = subject.isExclusive ? planner.view.alive : [node]
         idleHosts = Set(idle.map { ResticLock.host(node: $0, series: planner.ledger.series) })
         switch (subject, target) {
@@ -88,7 +88,7 @@ struct BackupJob: Sendable {
     /// does not, and what a backup saves may be pruned at any time.
     func isOwner(in ledger: BackupLedger) -> Bool {
         if subject.isBackup { return ledger[subject]?.run == label.run }
-        return ledger[subject].map { $0.runner == node && $0.snapshot == record.snapshot } ?? false
+        return ledger[subject].map { $0.runner == node && $0.source == record.source } ?? false
     }
 
     /// The first cause counts.
@@ -165,7 +165,7 @@ struct BackupJob: Sendable {
         case .record:
             guard isOwner(in: planner.ledger) else {
                 return outcome.attempt.saved.map {
-                    .write(planner.ledger.write([], discarding: [$0.id]))
+                    .write(planner.ledger.write([], discarding: [label.uniqueName($0.id)]))
                 }
             }
             return .write(outcome.write(over: newest, planner))
@@ -322,10 +322,10 @@ struct BackupJob: Sendable {
                         + "backup; if not, run \"\(target.command("restore"))\"")
             }
             let options: RestoreOptions = RestoreOptions(
-                id: record.snapshot, method: method, isPartial: record.flags.contains(.partial),
+                id: record.source, method: method, isPartial: record.flags.contains(.partial),
                 stamp: label.run)
             work = [Self.open]
-            if method == .inPlace, state.hasData { work += [.action(.readBack(record.snapshot))] }
+            if method == .inPlace, state.hasData { work += [.action(.readBack(record.source))] }
             // A repeated attempt must keep the old directory, too.
             if method != .keepingOld { work += [.beginOverwrite] }
             work += [.action(.restore(target, options))]

@@ -84,6 +84,8 @@ package struct BackupLabel: Sendable, Equatable {
     var branch: String { "\(series).\(parentSeries == nil ? era : 0)" }
     /// Names a backup before restic has given it an ID. Only one run begins at a ledger's version.
     package var run: String { "\(series)-\(order)" }
+    /// Tells a backup from others with its short ID. restic 0.14 reports no longer one.
+    func uniqueName(_ shortID: String) -> String { "\(shortID)@\(run)" }
     var node: String { fields["node"] ?? "" }
     var bytes: Int64 { fields["bytes"].flatMap { Int64($0) } ?? 0 }
 

@@ -71,8 +71,9 @@ package struct BackupLedger: Sendable, Equatable {
     /// The resourceVersion, which also orders the backups of a series whatever the clocks said.
     package let version: UInt64
     package private(set) var records: [BackupSubject: BackupRecord] = [:]
-    /// Backups that may be incomplete, or that a user has given up, by their short ID or their
-    /// ``BackupLabel/run``. Pruning removes them.
+    /// Backups that may be incomplete, or that a user has given up, by their
+    /// ``StoredBackup/uniqueName``, short ID or ``BackupLabel/run``. Pruning removes them. The key
+    /// of a unique name has the short ID, and its value the run.
     package private(set) var discarded: Set<String> = []
     private(set) var notes: Notes = [:]
 
@@ -86,7 +87,8 @@ package struct BackupLedger: Sendable, Equatable {
             } else if let note = Note(rawValue: key) {
                 notes[note] = text
             } else if key.hasBytePrefix(Self.discardPrefix) {
-                discarded.insert(String(key.dropFirstBytes(Self.discardPrefix.utf8.count)))
+                let id: String = String(key.dropFirstBytes(Self.discardPrefix.utf8.count))
+                discarded.insert(text.isEmpty ? id : "\(id)@\(text)")
             }
         }
     }
@@ -124,8 +126,11 @@ package struct BackupLedger: Sendable, Equatable {
         for (subject, record) in changes {
             data[subject.key] = .some(record.map { .string($0.json.text) } ?? .null)
         }
-        for id in added { data[Self.discardPrefix + id] = "" }
-        for id in pruned { data[Self.discardPrefix + id] = .some(.null) }
+        func key(_ name: String) -> String { Self.discardPrefix + name.prefix(beforeByte: "@") }
+        for name in added {
+            data[key(name)] = .string(String(name.suffix(fromByte: "@").dropFirstBytes()))
+        }
+        for name in pruned { data[key(name)] = .some(.null) }
         return ["metadata": ["resourceVersion": .string("\(version)")], "data": data]
     }
 

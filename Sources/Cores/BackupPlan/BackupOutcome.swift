@@ -7,6 +7,7 @@ struct BackupOutcome: Sendable {
     private let subject: BackupSubject
     /// As it was when the run began.
     private let start: BackupPlanner
+    private let label: BackupLabel
 
     var error: String?
     var attempt: BackupAttempt
@@ -20,8 +21,8 @@ struct BackupOutcome: Sendable {
     /// That of the last backup under this name, for a PVC that was deleted and created again.
     private var earlierSize: Int64?
 
-    init(_ subject: BackupSubject, _ planner: BackupPlanner) {
-        (self.subject, start) = (subject, planner)
+    init(_ subject: BackupSubject, _ planner: BackupPlanner, _ label: BackupLabel) {
+        (self.subject, start, self.label) = (subject, planner, label)
         attempt = BackupAttempt(
             of: planner.view.objects.claim(of: subject), planner.settings, planner.ledger)
     }
@@ -45,8 +46,7 @@ struct BackupOutcome: Sendable {
     var receipt: BackupReceipt? {
         attempt.saved.map {
             BackupReceipt(
-                backup: $0.id, series: start.ledger.series, consistency: attempt.consistency,
-                size: $0.size)
+                backup: $0.id, label: label, consistency: attempt.consistency, size: $0.size)
         }
     }
 
@@ -76,7 +76,7 @@ struct BackupOutcome: Sendable {
         return ledger.write(
             [(subject, record)] + followUps(old, ledger)
                 + (present.map { records(missingFrom: $0, ledger) } ?? []), notes,
-            discarding: attempt.saved.map { isComplete ? [] : [$0.id] } ?? [],
+            discarding: attempt.saved.map { isComplete ? [] : [label.uniqueName($0.id)] } ?? [],
             pruned: subject == .prune && error == nil ? start.ledger.discarded.sorted() : [])
     }
 

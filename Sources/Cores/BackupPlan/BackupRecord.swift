@@ -24,6 +24,8 @@ package struct BackupRecord: Sendable, Equatable {
     package var lastSuccess: WallTime?
     /// restic's short ID of the last good backup, or of the one to restore.
     package var snapshot: String = ""
+    /// The full ID of the one to restore. Version 0.17 drops it.
+    private var fullID: String = ""
     /// Of the last run; empty if it went well.
     package var error: String = ""
     /// The node that is working on it.
@@ -60,7 +62,7 @@ package struct BackupRecord: Sendable, Equatable {
         func field(_ name: String) -> String { json[name]?.string ?? "" }
         self.init(field("title"), at: time)
         (lastAttempt, lastSuccess) = (json["lastAttempt"].time, json["lastSuccess"].time)
-        (snapshot, error) = (field("snapshot"), field("error"))
+        (snapshot, fullID, error) = (field("snapshot"), field("id"), field("error"))
         (runner, run, home) = (field("runner"), field("run"), field("home"))
         progress = json["progress"]?.integer ?? 0
         flags = Set(json["flags"].strings.compactMap(Flag.init))
@@ -78,7 +80,7 @@ package struct BackupRecord: Sendable, Equatable {
             ("lastAttempt", lastAttempt?.rfc3339), ("lastSuccess", lastSuccess?.rfc3339),
             ("snapshot", snapshot), ("error", error), ("runner", runner), ("run", run),
             ("home", home), ("defect", defect), ("survivors", survivors.joined(separator: " ")),
-            ("stamp", stamp), ("displaced", displaced),
+            ("stamp", stamp), ("displaced", displaced), ("id", fullID),
             ("order", order > 0 ? "\(order)" : nil),
             ("accepted", acceptedOrder > 0 ? "\(acceptedOrder)" : nil),
         ]
@@ -95,9 +97,12 @@ package struct BackupRecord: Sendable, Equatable {
 
     package var isRunning: Bool { !runner.isEmpty }
 
+    /// What restic knows the backup to restore by.
+    package var source: String { fullID.isEmpty ? snapshot : fullID }
+
     /// Makes this the record of a restore from that backup.
     mutating func setSource(_ backup: StoredBackup) {
-        (snapshot, size) = (backup.shortID, backup.size)
+        (snapshot, fullID, size) = (backup.shortID, backup.id, backup.size)
         defect = backup.isSound ? "" : "its backup is \(backup.consistency.rawValue)"
     }
 

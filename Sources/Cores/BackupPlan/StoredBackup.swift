@@ -11,14 +11,14 @@ package struct BackupReceipt: Sendable, Equatable {
 
     /// The short ID of the backup.
     let backup: String
-    let series: String
+    let label: BackupLabel
     let consistency: BackupLabel.Consistency
     let size: Int64
 
     package var tags: [String] {
         [
-            Self.marker, "of=\(backup)", "series=\(series)", "consistency=\(consistency.rawValue)",
-            "size=\(size)",
+            Self.marker, "of=\(backup)", "series=\(label.series)", "order=\(label.order)",
+            "consistency=\(consistency.rawValue)", "size=\(size)",
         ]
     }
 }
@@ -55,7 +55,9 @@ package struct StoredBackup: Sendable, Equatable {
             : label.needsReceipt ? .unconfirmed : label.consistency == .snapshot ? .snapshot : .live
     }
 
+    /// It has 32 bits, so another backup may have it too.
     package var shortID: String { String(id.prefix(8)) }
+    package var uniqueName: String { label.uniqueName(shortID) }
     package var isConfirmed: Bool { consistency != .unconfirmed }
     /// Whether it holds all of one instant.
     package var isSound: Bool { consistency == .snapshot || consistency == .hooks }
@@ -88,14 +90,17 @@ package struct RepositoryListing: Sendable {
         let all: [StoredBackup] = entries.compactMap {
             StoredBackup($0, marker: BackupReceipt.marker)
         }
-        var receipts: [String?: StoredBackup] = Dictionary(all.map { ($0.label.fields["of"], $0) })
-        {
-            $1
+        var receipts: [String: StoredBackup] = [:]
+        for receipt in all {
+            receipts[receipt.label.uniqueName(receipt.label.fields["of"] ?? "")] = receipt
         }
         for index in backups.indices where !backups[index].isConfirmed {
-            guard let receipt = receipts.removeValue(forKey: backups[index].firstID) else {
-                continue
-            }
+            let (label, id): (BackupLabel, String) = (backups[index].label, backups[index].firstID)
+            // Those of version 0.17 have no order.
+            guard
+                let receipt = receipts.removeValue(forKey: label.uniqueName(id))
+                    ?? receipts.removeValue(forKey: "\(id)@\(label.series)-0")
+            else { continue }
             backups[index].receipt = receipt.id
             backups[index].consistency = receipt.label.consistency
             backups[index].size = receipt.label.fields["size"].flatMap { Int64($0) }

@@ -32,16 +32,19 @@ package struct RestoreSources: Sendable {
             return later
         }
         // The PVC may have been waiting for a restore, or have had no backup since one.
-        func find(_ id: String?) -> StoredBackup? {
-            id.flatMap { id in byTitle.values.joined().first { $0.shortID == id } }
-        }
-        let own: [StoredBackup] = named.filter { $0.label.uid == claim.uid }
-        return find(ledger?[.restore(claim.uid)]?.snapshot)
-            ?? own.filter(\.isConfirmed).newest(in: [origin.label.series], until: limit)
-            ?? find(claim.metadata.annotations[BackupClaim.restoredAnnotation]).flatMap {
-                // Tenants can write the annotation.
-                $0.label.title.hasBytePrefix("\(claim.namespace)/") ? $0 : nil
+        func find(_ id: String?, under prefix: String = "") -> StoredBackup? {
+            guard let id else { return nil }
+            let found: [StoredBackup] = byTitle.values.joined().filter {
+                ($0.id == id || $0.shortID == id) && $0.label.title.hasBytePrefix(prefix)
             }
+            return found.count == 1 ? found.first : nil
+        }
+        // Tenants can write it.
+        let restored: String? = claim.metadata.annotations[BackupClaim.restoredAnnotation]
+        let own: [StoredBackup] = named.filter { $0.label.uid == claim.uid }
+        return find(ledger?[.restore(claim.uid)]?.source)
+            ?? own.filter(\.isConfirmed).newest(in: [origin.label.series], until: limit)
+            ?? find(restored, under: "\(claim.namespace)/")
             ?? (try? own.choose(BackupChoice(until: limit), ledger))
     }
 

@@ -33,7 +33,7 @@ package struct VolumeState: Sendable, Equatable, Codable {
 }
 
 package struct RestoreOptions: Sendable, Equatable, Codable {
-    /// restic's short ID of the backup.
+    /// The ``BackupRecord/source``.
     package let id: String
     package let method: RestoreMethod
     /// Leaves out the files that are damaged.

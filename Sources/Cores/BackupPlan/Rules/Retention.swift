@@ -5,7 +5,11 @@ package import ReplicatedStorage
 /// Which backups are kept.
 extension [StoredBackup] {
     package func without(_ names: Set<String>) -> [StoredBackup] {
-        filter { !names.contains($0.shortID) && !names.contains($0.label.run) }
+        let counts: [String: Int] = Dictionary(map { ($0.shortID, 1) }, uniquingKeysWith: +)
+        return filter {
+            !names.contains($0.uniqueName) && !names.contains($0.label.run)
+                && !(names.contains($0.shortID) && counts[$0.shortID] == 1)
+        }
     }
 
     /// What `podmesh backup forget` gives up. It never takes what a PVC still needs.
@@ -39,10 +43,10 @@ extension [StoredBackup] {
     /// What pruning removes. Retention counts backups and never their age, so the last of a PVC
     /// stays when its backups fail, when it is deleted, and when a clock is wrong.
     package func surplus(_ settings: ResticSettings, _ ledger: BackupLedger) -> [StoredBackup] {
-        let own: [StoredBackup] = without(ledger.discarded)
-            .filter { $0.label.series == ledger.series }.sorted { $0.label.order > $1.label.order }
-        var expired: Set<String> = Set(map(\.shortID))
-            .subtracting(without(ledger.discarded).map(\.shortID))
+        let usable: [StoredBackup] = without(ledger.discarded)
+        let own: [StoredBackup] = usable.filter { $0.label.series == ledger.series }
+            .sorted { $0.label.order > $1.label.order }
+        var expired: Set<String> = Set(map(\.id)).subtracting(usable.map(\.id))
         for (uid, all) in Dictionary(grouping: own, by: \.label.uid) {
             let group: [StoredBackup] = all.filter(\.isConfirmed)
             guard !group.isEmpty else { continue }
@@ -58,15 +62,17 @@ extension [StoredBackup] {
                 }
                 kept.formUnion(newestOfEach.prefix(settings[number]).map(\.id))
             }
-            expired.formUnion(all.filter { !kept.contains($0.id) }.map(\.shortID))
+            expired.formUnion(all.filter { !kept.contains($0.id) }.map(\.id))
         }
         // The sources of restores, and each last success that the user has not given up.
+        // A short ID that two backups have keeps both.
+        let givenUp: Set<Substring> = Set(ledger.discarded.map { $0.prefix(beforeByte: "@") })
+        var needed: Set<String> = Set(ledger.records.values.map(\.displaced))
         for (subject, record) in ledger.records
-        where subject.isRestore || !ledger.discarded.contains(record.snapshot) {
-            expired.remove(record.snapshot)
+        where subject.isRestore || !givenUp.contains(record.snapshot[...]) {
+            needed.insert(record.snapshot)
         }
-        expired.subtract(ledger.records.values.map(\.displaced))
-        return filter { expired.contains($0.shortID) }
+        return filter { expired.contains($0.id) && !needed.contains($0.shortID) }
     }
 
     /// Of backups sorted from the newest: that one, and each that holds far more than all later

@@ -177,7 +177,7 @@ package struct BackupAdministration: Sendable {
         let titles: [String] = Set(chosen.map(\.label.title)).sorted()
         say("This deletes \(chosen.count) backups for good, of \(titles.joined(separator: ", ")).")
         try confirm()
-        try await change { $0.write([], discarding: chosen.map(\.shortID)) }
+        try await change { $0.write([], discarding: chosen.map(\.uniqueName)) }
         try await run([.prune], objects)
     }
 

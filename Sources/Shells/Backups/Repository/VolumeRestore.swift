@@ -77,7 +77,7 @@ struct VolumeRestore: Sendable {
     private func confirm(_ options: RestoreOptions) async throws {
         let record: BackupRecord? = try await runner.api.ledger()?[.restore(target.claim.uid)]
         let claim: VolumeClaim? = try await runner.api.get(target.claim.key).map(VolumeClaim.init)
-        guard record?.runner == runner.configuration.name.text, record?.snapshot == options.id,
+        guard record?.runner == runner.configuration.name.text, record?.source == options.id,
             claim?.restoreHold != nil
         else { throw StorageError("the restore was cancelled") }
     }
