@@ -18,6 +18,28 @@ extension JourneyTests {
             for fault in StorageTrial.Fault.allCases { try await trial.suffer(fault) }
             try await trial.database.verifyAndDelete()
         }
+
+        /// `Clients/backups/replicated.py` has backups, the other kinds of volumes, and faults.
+        @Test func `an export has the unsynced files and the dump of another node's Pod`()
+            async throws
+        {
+            let cluster = Cluster.replicated
+            try await cluster.enableStorage(on: ["machine-1"])
+            try await cluster.createClaim("files")
+            try await cluster.withPod(using: "files", on: "machine-2") {
+                let text = try await cluster.administer(
+                    "machine-1",
+                    """
+                    kubectl annotate pod files >/dev/null \
+                        'pre.hook.backup.velero.io/command=["cp", "/data/1", "/data/dump"]'
+                    kubectl exec files -- sh -c 'for n in $(seq 10); do echo text >/data/$n; done'
+                    podmesh storage export files files.tar
+                    tar -xOf files.tar
+                    """)
+                #expect(text == String(repeating: "text\n", count: 11))
+            }
+            try await cluster.onHost("kubectl delete pvc files")
+        }
     }
 
     @Suite(.serialized, .running(.replicated)) struct SoakOfStorage {

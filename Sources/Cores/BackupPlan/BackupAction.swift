@@ -10,7 +10,8 @@ package enum BackupAction: Sendable, Equatable {
     case write(ObjectWrite)
     case warn(StorageWarning)
 
-    case listPods(namespace: String, node: String)
+    /// Without a node, those of all.
+    case listPods(namespace: String, node: String?)
     /// Keeps them for ``cleanUp``, until the machine reboots.
     case oweHooks([BackupHook])
     case runHook(BackupHook)

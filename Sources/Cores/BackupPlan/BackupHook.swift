@@ -13,6 +13,8 @@ package struct BackupHook: Sendable, Equatable, Codable {
 
     package let phase: Phase
     package let pod: String
+    /// Nil in what version 0.17 has written.
+    package let node: String?
     package let containerID: String
     package let command: [String]
     package let timeout: Span
@@ -47,12 +49,35 @@ package struct BackupHook: Sendable, Equatable, Codable {
         guard status?["state"]?["running"] != nil, let id = status?["containerID"]?.string else {
             return nil
         }
-        (self.phase, self.pod, self.timeout) = (phase, pod.name, timeout)
+        (self.phase, self.pod, node, self.timeout) = (phase, pod.name, pod.nodeName, timeout)
         containerID = String(id.splitBytes(separator: "/").last ?? "")
         isRequired = annotations[prefix + "on-error"] != "Continue"
     }
 
     package func message(for failure: String) -> String {
         "the \(phase.rawValue) hook of Pod \(pod) failed: \(failure)"
+    }
+}
+
+extension [BackupHook] {
+    /// Those of a PVC's Pods, the pre hooks first. A Pod that is being deleted may be left over
+    /// from a dead node, which its replicated volume has left.
+    package init(of target: BackupClaim, among pods: [Pod]) throws(StorageError) {
+        self = []
+        for phase in [BackupHook.Phase.pre, .post] {
+            for pod in pods where pod.uses(claim: target.claim.name) {
+                guard target.volume?.image == nil || !pod.isBeingDeleted else { continue }
+                if let hook = try BackupHook(phase, of: pod) { append(hook) }
+            }
+        }
+    }
+
+    /// - Parameter failures: their causes, by the hook's index.
+    package func requireSuccess(of phase: BackupHook.Phase, _ failures: [Int: String])
+        throws(StorageError)
+    {
+        for (index, hook) in enumerated() where hook.phase == phase && hook.isRequired {
+            if let cause = failures[index] { throw StorageError(hook.message(for: cause)) }
+        }
     }
 }

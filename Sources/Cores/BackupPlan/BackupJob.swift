@@ -75,8 +75,8 @@ struct BackupJob: Sendable {
     }
 
     private var attemptSteps: [Step] {
-        guard let target, target.volume?.image == nil else { return [.save] }
-        let home: String = target.worker ?? node
+        guard let target else { return [.save] }
+        let home: String? = target.volume?.image == nil ? target.worker ?? node : nil
         return [.action(.listPods(namespace: target.claim.namespace, node: home)), .save]
     }
 
@@ -211,7 +211,7 @@ struct BackupJob: Sendable {
         warn("BackupHookFailed", message)
     }
 
-    private mutating func noteWorkerHooks(_ phase: BackupHook.Phase) {
+    private mutating func noteRemoteHooks(_ phase: BackupHook.Phase) {
         for (index, hook) in outcome.attempt.options.hooks.enumerated() where hook.phase == phase {
             guard let cause = outcome.attempt.saved?.hookFailures[index] else { continue }
             onFailure(of: hook, StorageError(cause))
@@ -238,7 +238,11 @@ struct BackupJob: Sendable {
             closing = [.action(.warn(.ofBackup(own, uid: node, "BackupSeriesChanged", message)))]
         case .confirm:
             (outcome.isComplete, outcome.error) = (true, nil)
-            noteWorkerHooks(.post)
+            noteRemoteHooks(.post)
+            // It is better than none, and a failed run is repeated within the hour.
+            if outcome.attempt.consistency == .unsynced, let defect = outcome.attempt.defect {
+                fail("a backup was saved, but \(defect)")
+            }
             markVolume()
         case .action(.restore(_, let options)):
             (outcome.isComplete, outcome.error) = (true, nil)
@@ -273,7 +277,7 @@ struct BackupJob: Sendable {
         case .saved(let saved):
             let isRepeated: Bool = outcome.attempt.onSaved(saved)
             if let flaw = saved.flaw { fail(flaw) }
-            if !isRepeated { noteWorkerHooks(.pre) }
+            if !isRepeated { noteRemoteHooks(.pre) }
             guard isWorking else { return }
             let check: [Step] = ledger.damage == nil ? [] : [.action(.readBack(saved.id))]
             work = (isRepeated ? attemptSteps : check) + work
@@ -285,7 +289,7 @@ struct BackupJob: Sendable {
         case .pods(let pods):
             let users: [Pod] = pods.filter { $0.uses(claim: target?.claim.name ?? "") }
             outcome.attempt.setPods(users)
-            if outcome.attempt.saved == nil || target?.worker != nil { planHooks(of: users) }
+            if outcome.attempt.saved == nil || target?.worker != nil { planHooks(among: users) }
         case .damage where subject.isBackup: outcome.attempt.isDamaged = true
         case .damage(let message):
             if case .action(.check(let scope)) = current { outcome.checked = scope }
@@ -334,20 +338,21 @@ struct BackupJob: Sendable {
         }
     }
 
-    private mutating func planHooks(of pods: [Pod]) {
-        var (before, after): ([BackupHook], [BackupHook]) = ([], [])
+    private mutating func planHooks(among pods: [Pod]) {
+        guard let target else { return }
+        let hooks: [BackupHook]
         do {
-            for pod in pods {
-                if let hook = try BackupHook(.pre, of: pod) { before.append(hook) }
-                if let hook = try BackupHook(.post, of: pod) { after.append(hook) }
-            }
+            hooks = try [BackupHook](of: target, among: pods)
         } catch {
             return fail(error.description)
         }
+        let before: [BackupHook] = hooks.filter { $0.phase == .pre }
+        let isRemote: Bool = target.worker != nil || target.volume?.image != nil
         outcome.attempt.hasRunHooks = !before.isEmpty
-        if target?.worker != nil { outcome.attempt.setHooks(before + after) }
-        guard !before.isEmpty || !after.isEmpty else { return }
-        if target?.worker == nil {
+        if isRemote { outcome.attempt.setHooks(hooks) }
+        guard !hooks.isEmpty else { return }
+        if !isRemote {
+            let after: [BackupHook] = hooks.filter { $0.phase == .post }
             work = [.action(.oweHooks(after))] + before.map { .action(.runHook($0)) } + work
         }
         // No application should wait between its hooks for a repository that is down.

@@ -13,6 +13,8 @@ package struct BackupLabel: Sendable, Equatable {
         case hooks
         /// Read while it may have changed.
         case live
+        /// One point in time, but a node that uses the volume has not flushed it, or run its hooks.
+        case unsynced
         /// It needs data that the repository has lost.
         case damaged
         /// It has no receipt, so its run did not end well.

@@ -43,4 +43,20 @@ package struct BackupHost: Sendable {
         case .failure(let error): throw error
         }
     }
+
+    /// Returns the causes of failures, by the hook's index. A required pre hook's ends the phase.
+    func run(_ phase: BackupHook.Phase, of hooks: [BackupHook]) async -> [Int: String] {
+        var failures: [Int: String] = [:]
+        for (index, hook) in hooks.enumerated() where hook.phase == phase {
+            do {
+                try await run(hook)
+            } catch {
+                failures[index] = "\(error)"
+                // The node that has asked for it may be gone.
+                if phase == .post { logger.error("\(hook.message(for: "\(error)"))") }
+                if phase == .pre, hook.isRequired { break }
+            }
+        }
+        return failures
+    }
 }

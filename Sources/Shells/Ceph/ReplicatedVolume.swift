@@ -15,8 +15,8 @@ package struct ReplicatedVolume: Sendable {
 
     private let client: CephClient
     private let name: String
-    private let image: String
-    private let isBlock: Bool
+    package let image: String
+    package let isBlock: Bool
 
     /// - Parameter name: of its PersistentVolume.
     package init(_ configuration: MachineConfiguration, name: String, image: String, isBlock: Bool)
@@ -72,14 +72,19 @@ package struct ReplicatedVolume: Sendable {
     }
 
     /// Removes what an interrupted run left. It fails if the snapshot is dropped meanwhile.
-    package func withSnapshot<Value>(_ body: (String) async throws -> Value) async throws -> Value {
+    ///
+    /// - Parameter prepare: gets the function that takes the snapshot, and returns its result.
+    package func withSnapshot<Value>(
+        prepare: (() async throws -> String) async throws -> String,
+        _ body: (String) async throws -> Value
+    ) async throws -> Value {
         let lease: ImageLease = try await lease(PoolContents.clone(of: image))
         var snapshot: ExportSnapshot = ExportSnapshot(of: image, lease: lease)
         try await lease.unmap()
         try await snapshot.remove()
         let result: Value
         do {
-            result = try await body(snapshot.open(isBlock: isBlock))
+            result = try await body(prepare { try await snapshot.open(isBlock: isBlock) })
             guard try await snapshot.isIntact() else { throw ExportSnapshot.dropped }
         } catch {
             let isIntact: Bool? = snapshot.wasMapped ? try? await snapshot.isIntact() : nil

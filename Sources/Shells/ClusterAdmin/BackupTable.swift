@@ -45,7 +45,8 @@ package enum BackupTable {
     private static func deletions(among all: [StoredBackup], _ ledger: BackupLedger?) -> [[String]]
     {
         let pending: [StoredBackup] = all.filter {
-            $0.isConfirmed && ledger?.discarded.isDisjoint(with: [$0.uniqueName, $0.shortID]) == false
+            $0.isConfirmed
+                && ledger?.discarded.isDisjoint(with: [$0.uniqueName, $0.shortID]) == false
         }
         let error: String = ledger?[.prune]?.error ?? ""
         let cause: String = error.isEmpty ? "" : "; pruning failed: \(error)"

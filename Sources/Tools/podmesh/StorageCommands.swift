@@ -143,7 +143,7 @@ struct StorageCommand: AsyncParsableCommand {
 
         @OptionGroup var copy: Copy
 
-        func run() async throws { try await copy.archive().export() }
+        func run() async throws { try await copy.archive().export { remark("\($0)\n") } }
     }
 
     struct Import: AsyncParsableCommand {

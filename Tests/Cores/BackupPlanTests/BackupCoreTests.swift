@@ -58,6 +58,50 @@ import Testing
         }
     }
 
+    @Test mutating func `a backup without a node's writes is kept, is not sound, and is repeated`()
+    {
+        world.unsynced = ["db"]
+        backUp("db")
+        #expect(backups(of: "db").map(\.consistency) == [.snapshot, .unsynced])
+        #expect(backups(of: "db").map(\.isSound) == [true, false])
+        let cause = "a backup was saved, but it may lack the latest writes: node a is down"
+        #expect(world.events == ["BackupFailed: \(cause)"] && world.report.problems.count == 1)
+        for _ in 0..<5 { world.settle(afterHours: 1) }
+        world.request(.prune)
+        world.settle()
+        #expect(backups(of: "db").map(\.isSound) == [true, false, false, false])
+        world.unsynced = []
+        world.settle(afterHours: 1)
+        #expect(backups(of: "db").last?.isSound == true && world.report.problems.isEmpty)
+    }
+
+    @Test func `a snapshot needs each node that may still write, or has a hook`() throws {
+        func attachment(_ node: String, to image: String = "a", isAttached: Bool = true)
+            -> VolumeAttachment
+        {
+            var attachment = VolumeAttachment(
+                driver: StorageCluster.driver, handle: image, persistentVolume: "pv", node: node)
+            attachment.json["status"] = ["attached": .bool(isAttached)]
+            return attachment
+        }
+        var (leaving, importing) = (attachment("leaving", isAttached: false), attachment("import"))
+        leaving.metadata.json["annotations"] = ["podmesh.io/ceph-clients": "10.0.0.1:0/1"]
+        importing.metadata.json["name"] = "import-pv"
+        let all = [
+            attachment("writer"), attachment("other", to: "b"), leaving, importing,
+            attachment("waiting", isAttached: false),
+        ]
+        var pod = BackupWorld.pod(
+            using: "db", annotations: ["pre.hook.backup.velero.io/command": "dump"])
+        let target = try #require(world.objects.claims[world.claim("db").uid])
+        func nodes() throws -> Set<String> {
+            FlushRequest.nodes(using: "a", all, hooks: try [BackupHook](of: target, among: [pod]))
+        }
+        #expect(try nodes() == ["writer", "leaving", "a"])
+        pod.metadata.json["deletionTimestamp"] = .string(world.wall.rfc3339)
+        #expect(try nodes() == ["writer", "leaving"])
+    }
+
     @Test mutating func `no hook runs while the repository is down, and the next hour retries`() {
         world.addHooks(to: "files")
         (world.isRepositoryUp, world.failingHooks) = (false, ["freeze", "thaw"])
@@ -150,7 +194,8 @@ import Testing
         #expect(backups(of: "files").last == last)
         let chosen = try world.backups.forgettable(
             of: BackupWorld.key("files"), series: nil, world.objects)
-        world.apply(try #require(world.objects.ledger).write([], discarding: chosen.map(\.shortID)))
+        world.apply(
+            try #require(world.objects.ledger).write([], discarding: chosen.map(\.uniqueName)))
         world.settle()
         #expect(backups(of: "files").isEmpty && !backups(of: "db").isEmpty)
     }
@@ -158,7 +203,8 @@ import Testing
     @Test mutating func `a PVC's backups are forgotten while the ledger still lists it`() throws {
         world.apply(.delete(BackupWorld.key("files")))
         let chosen = backups(of: "files")
-        world.apply(try #require(world.objects.ledger).write([], discarding: chosen.map(\.shortID)))
+        world.apply(
+            try #require(world.objects.ledger).write([], discarding: chosen.map(\.uniqueName)))
         let surplus = try world.backups.surplus(
             #require(world.objects.settings), #require(world.objects.ledger))
         #expect(chosen.count == 1 && surplus == chosen)

@@ -32,6 +32,8 @@ struct BackupWorld {
     var unreadable: Set<String> = []
     /// Workers that fail each restore.
     var refusing: Set<String> = []
+    /// The PVCs with a node that does not respond.
+    var unsynced: Set<String> = []
 
     /// The contents of each PVC, by its UID.
     var data: [String: String] = [:]
@@ -467,6 +469,7 @@ struct BackupWorld {
         {
             saved.hookFailures[index] = "exit 1"
         }
+        if unsynced.contains(claim?.name ?? "") { saved.tear = .unsynced("node a is down") }
         if isFlawed { saved.flaw = "cannot read a file" }
         if isTorn == true {
             saved.tear = options.pauseMax == .zero ? .noPause("declined") : .changed

@@ -14,7 +14,7 @@ import Testing
     private static let streams: [([UInt8], String)] = [
         (data + data + mark, "okok"), (data, "was closed"), ([1, 0, 0, 9, 1], "was closed"),
         ([1, 255, 255, 255], "malformed"), ([9, 0, 0, 0], "malformed"),
-        ([0, 0, 0, 0], "malformed"),
+        ([0, 0, 0, 0], "malformed"), (data + [4, 0, 0, 0] + data + mark, "okok"),
         ([3, 0, 0, 3, 0x61, 0x1B, 0x62], "worker: a b"),
         (Array(repeatElement(data, count: 5).joined()) + mark, "podmesh.io/backup-limit"),
     ]

@@ -18,7 +18,8 @@ package struct SaveOptions: Sendable, Equatable, Codable {
     package var readsAllFiles: Bool = false
     /// The volume's last backup, and the start of each later series. Empty before the first.
     var expectedRuns: [String] = []
-    /// A worker runs these itself around each attempt, so its post hooks need no server.
+    /// For a worker's or a replicated volume, the Pods' node runs these itself around each attempt,
+    /// so its post hooks need no other.
     package var hooks: [BackupHook] = []
 
     package init() {}
@@ -36,11 +37,13 @@ package struct SaveOptions: Sendable, Equatable, Codable {
 
 /// A snapshot that restic has written. It counts only once it has a ``BackupReceipt``.
 package struct SavedBackup: Sendable, Equatable, Codable {
-    /// Why it does not hold one instant.
+    /// Why it does not hold all of one instant.
     package enum Tear: Sendable, Equatable, Codable {
         /// A file that was not copied aside has changed.
         case changed
         case noPause(String)
+        /// A node that uses the replicated volume has not prepared it for the snapshot.
+        case unsynced(String)
     }
 
     /// restic's short ID.
@@ -107,7 +110,9 @@ struct BackupAttempt: Sendable {
     }
 
     var consistency: BackupLabel.Consistency {
-        isDamaged ? .damaged : saved?.tear != nil ? .live : hasRunHooks ? .hooks : .snapshot
+        guard !isDamaged else { return .damaged }
+        if case .unsynced = saved?.tear { return .unsynced }
+        return saved?.tear != nil ? .live : hasRunHooks ? .hooks : .snapshot
     }
 
     /// Why the backup is not sound; nil if it is.
@@ -117,6 +122,7 @@ struct BackupAttempt: Sendable {
         case nil: return nil
         case .changed: return "it holds no single instant: other files changed in each attempt"
         case .noPause(let cause): return "it holds no single instant: \(cause)"
+        case .unsynced(let cause): return "it may lack the latest writes: \(cause)"
         }
     }
 }

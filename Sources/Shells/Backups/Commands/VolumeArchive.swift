@@ -85,7 +85,7 @@ package struct VolumeArchive: Sendable {
         }
     }
 
-    package func export() async throws {
+    package func export(say: (String) -> Void) async throws {
         guard access(file, F_OK) != 0 else { throw StorageError("\(file) exists; choose another") }
         let (claim, volume): (VolumeClaim, PersistentVolume) = try await (claim(), volume())
         let draft: String = file + ".part"
@@ -102,8 +102,14 @@ package struct VolumeArchive: Sendable {
             try await execute(
                 ["dd", "if=\(source)", "of=\(draft)", "bs=4M", "conv=sparse"], limit: .unhurried)
         }
+        var (hooks, failures): ([BackupHook], [Int: String]) = ([], [:])
         if let replicated = replicated(volume, claim) {
-            try await replicated.withSnapshot(pack)
+            let pods: [Pod] = try await api.list(in: claimKey.namespace)
+            hooks = try [BackupHook](of: BackupClaim(claim, volume), among: pods)
+            var flush: VolumeFlush = VolumeFlush(replicated, hooks: hooks, configuration)
+            try await replicated.withSnapshot(
+                prepare: { try await flush.around(acceptsGap: false, $0) }, pack)
+            failures = flush.hookFailures
         } else if let remote = try await remote(volume, claim) {
             try await requireUnused()
             try await onThreadOfItsOwn {
@@ -121,6 +127,14 @@ package struct VolumeArchive: Sendable {
         }
         try output.sync()
         try Folder.commit(draft, to: file)
+        for (index, hook) in hooks.enumerated() where !hook.isRequired {
+            if let cause = failures[index] { say("warning: \(hook.message(for: cause))") }
+        }
+        do {
+            try hooks.requireSuccess(of: .post, failures)
+        } catch {
+            throw StorageError("\(file) is complete, but \(error)")
+        }
     }
 
     private func replicated(_ volume: PersistentVolume, _ claim: VolumeClaim) -> ReplicatedVolume? {

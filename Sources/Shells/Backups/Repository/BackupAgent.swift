@@ -27,21 +27,27 @@ package actor BackupAgent {
     private var reader: BackupReader
     /// The daemon signals it when its view has changed.
     package nonisolated let wakeup: Wakeup = Wakeup()
+    package nonisolated let flushes: FlushService
     private var running: [Ticket: NIOLockedValueBox<Traffic>] = [:]
 
     package init(_ configuration: MachineConfiguration, _ host: BackupHost) {
         (self.configuration, self.host) = (configuration, host)
+        flushes = FlushService(configuration, host)
         core = BackupCore(node: configuration.name.text)
         reader = BackupReader(address: configuration.address)
     }
 
-    package func run() async { await wakeup.run { await self.refresh() } }
+    package func run() async {
+        Task { await flushes.cleanUp() }
+        await wakeup.run { await self.refresh() }
+    }
 
     /// Stops restic, and gives post hooks and unmounts a moment.
     package func shutDown() async {
         step(.stop)
+        await flushes.stop()
         let deadline: Instant = .now + .seconds(10)
-        while !running.isEmpty, Instant.now < deadline {
+        while await flushes.owesHooks || !running.isEmpty, Instant.now < deadline {
             try? await Task.sleep(for: .milliseconds(20))
         }
     }

@@ -30,7 +30,8 @@ struct BackupRunner: Sendable {
         case .write(let write): try await api.perform(write)
         case .warn(let warning): try await report(warning)
         case .listPods(let namespace, let node):
-            return .pods(try await api.list(in: namespace, where: "spec.nodeName%3D\(node)"))
+            let selector: String = node.map { "spec.nodeName%3D\($0)" } ?? ""
+            return .pods(try await api.list(in: namespace, where: selector))
         case .oweHooks(let hooks): try await onThreadOfItsOwn { try BackupWorkspace.owe(hooks) }
         case .runHook(let hook): try await host.run(hook)
         case .open(let mayCreate):
@@ -122,9 +123,14 @@ struct BackupRunner: Sendable {
         guard try await !volume.isHalfFilled() else {
             throw StorageError("an import or restore has not finished; repeat it")
         }
-        try? await volume.setStamp(label.run)
+        // Without it, a cluster restore would take the volume for older than this backup.
+        try await volume.setStamp(label.run)
+        var flush: VolumeFlush = VolumeFlush(
+            volume, hooks: options.hooks, configuration, supervisor: supervisor)
         // If the snapshot is lost meanwhile, this throws, and the backup gets no receipt.
-        return try await volume.withSnapshot { path in
+        var saved: SavedBackup = try await volume.withSnapshot {
+            try await flush.around(acceptsGap: true, $0)
+        } _: { path in
             try await withRestic { restic in
                 guard label.isBlock else {
                     return try BackupWorkspace.withVolume(path, isReadOnly: true) {
@@ -136,6 +142,8 @@ struct BackupRunner: Sendable {
                     tags: label.tags)
             }
         }
+        (saved.hookFailures, saved.tear) = (flush.hookFailures, flush.gap.map { .unsynced($0) })
+        return saved
     }
 }
 

@@ -13,7 +13,6 @@ import ReplicatedStorage
 package enum BackupWorkspace {
     static let directory: String = "/run/podmesh/backup"
     private static let mountPoint: String = "\(directory)/\(ResticProcess.volumeName)"
-    private static let hooksFile: String = "\(directory)/hooks"
     /// `MS_NOSYMFOLLOW` and `ST_NOSYMFOLLOW`, since Linux 5.10.
     private static let noSymlinks: (mount: Int, status: UInt) = (0x100, 0x2000)
 
@@ -134,12 +133,16 @@ package enum BackupWorkspace {
 
     // MARK: What an interrupted run leaves
 
-    static func owe(_ hooks: [BackupHook]) throws {
-        guard !hooks.isEmpty else { return try Folder.remove(hooksFile) }
+    static func owe(_ hooks: [BackupHook], in name: String = "hooks") throws {
+        guard !hooks.isEmpty else { return try Folder.remove("\(directory)/\(name)") }
         try makeDirectory()
         try Folder.replace(
-            "hooks", in: directory, with: [Array(try JSONEncoder().encode(hooks))],
-            calls: DiskCalls())
+            name, in: directory, with: [Array(try JSONEncoder().encode(hooks))], calls: DiskCalls())
+    }
+
+    static func owedHooks(in name: String = "hooks") -> [BackupHook] {
+        let bytes: [UInt8] = (try? SystemFile.bytes(of: "\(directory)/\(name)")) ?? []
+        return (try? JSONDecoder().decode([BackupHook].self, from: Data(bytes))) ?? []
     }
 
     /// Ends a restic that has outlived its daemon. Returns the post hooks that have not run.
@@ -159,8 +162,7 @@ package enum BackupWorkspace {
         unmount()
         let volumes: LocalVolumeDirectories = .init(dataDirectory: configuration.dataDirectory)
         for path in (try? volumes.read()) ?? [] { try? FileTree.remove(staging(in: path)) }
-        let bytes: [UInt8] = (try? SystemFile.bytes(of: hooksFile)) ?? []
-        return (try? JSONDecoder().decode([BackupHook].self, from: Data(bytes))) ?? []
+        return owedHooks()
     }
 
     /// For a node that is reset, once its daemon has stopped.

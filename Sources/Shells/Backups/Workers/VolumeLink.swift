@@ -2,24 +2,29 @@ package import BackupPlan
 import Base
 import Foundation
 import HostSystem
+import NIOConcurrencyHelpers
+import NIOCore
 import ReplicatedStorage
 
-/// The connection for one ``VolumeRequest``: an HTTP upgrade, and then frames with a byte for their
-/// kind and three for their length. Both ends are Unix sockets, which the daemons join over TLS.
+/// The connection for one ``VolumeRequest`` or ``FlushRequest``: an HTTP upgrade, and then frames
+/// with a byte for their kind and three for their length. Both ends are Unix sockets, which the
+/// daemons join over TLS.
 ///
 /// It blocks. Apart from ``shutDown()``, one thread at a time may use it.
 package final class VolumeLink: @unchecked Sendable {
     private enum Kind: UInt8 {
-        case message, data, mark, failure
+        case message, data, mark, failure, heartbeat
     }
 
-    /// On a server's administration socket, the query is the worker's name.
+    /// On a server's administration socket, the query is the node's name.
     package static let path: String = "/podmesh/v1/volume"
     package static let upgrade: String = "podmesh-volume"
     private static let frameBytesMax: Int = 1 << 20
 
     private let channel: ByteChannel
     private let peer: String
+    /// Keeps heartbeats out of other frames.
+    private let sending: NIOLock = NIOLock()
     private var patience: TransferPatience
     /// Only the time that is spent waiting for the peer counts against it.
     private var last: (at: Instant, count: Int64) = (.now, 0)
@@ -84,17 +89,38 @@ package final class VolumeLink: @unchecked Sendable {
         return head
     }
 
-    func open(_ request: VolumeRequest, on worker: String) throws {
-        try writeHead("GET \(Self.path)?\(worker) HTTP/1.1\r\nhost: podmesh")
-        guard try readHead().starts(with: "HTTP/1.1 101".utf8) else {
+    /// - Parameter role: what errors call the node.
+    static func open(
+        _ request: some Encodable, on node: String, as role: String, through socketPath: String,
+        _ patience: TransferPatience, _ supervisor: @escaping ResticProcess.Supervisor
+    ) throws -> VolumeLink {
+        let own: Int32 = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        let link: VolumeLink = VolumeLink(
+            own, to: "\(role) \(node)", patience, supervisor: supervisor)
+        try SocketAddress(unixDomainSocketPath: socketPath).withSockAddr { address, size in
+            guard connect(own, address, socklen_t(size)) == 0 else {
+                throw SystemError("connect to \(socketPath)")
+            }
+        }
+        try link.upgrade(to: node)
+        try link.send(message: request)
+        return link
+    }
+
+    private func upgrade(to node: String) throws {
+        try writeHead("GET \(Self.path)?\(node) HTTP/1.1\r\nhost: podmesh")
+        let head: [UInt8] = try readHead()
+        guard !head.starts(with: "HTTP/1.1 404".utf8) else {
+            throw StorageError("its podmesh is too old for this; upgrade it", from: peer)
+        }
+        guard head.starts(with: "HTTP/1.1 101".utf8) else {
             let body: String = String(decoding: try channel.read(1_024), as: UTF8.self)
             let message: Substring? = body.firstMatch(of: /"message": ?"((?:[^"\\]|\\.)*)"/)?.1
             throw StorageError(message.map(String.init) ?? body, from: peer)
         }
-        try send(message: request)
     }
 
-    func accept() throws -> VolumeRequest {
+    func accept<Request: Decodable>() throws -> Request {
         _ = try readHead()
         try writeHead("HTTP/1.1 101 Switching Protocols")
         return try receiveMessage()
@@ -106,13 +132,31 @@ package final class VolumeLink: @unchecked Sendable {
         guard bytes.count <= Self.frameBytesMax else {
             throw StorageError("a message for \(peer) exceeds 1 MiB")
         }
-        try write(
-            [kind.rawValue] + [16, 8, 0].map { UInt8(truncatingIfNeeded: bytes.count >> $0) })
-        try write(bytes)
+        try sending.withLock {
+            try write(
+                [kind.rawValue] + [16, 8, 0].map { UInt8(truncatingIfNeeded: bytes.count >> $0) })
+            try write(bytes)
+        }
+    }
+
+    /// Until the link is shut down or released, the peer can tell a long wait from a hung node.
+    package func startHeartbeat() {
+        Task { [weak self] in
+            while self?.sendHeartbeat() == true { try? await Task.sleep(for: .seconds(1)) }
+        }
+    }
+
+    /// A Unix socket takes so few bytes whole, or not at all.
+    private func sendHeartbeat() -> Bool {
+        sending.withLock {
+            Glibc.write(channel.descriptor, [Kind.heartbeat.rawValue, 0, 0, 0] as [UInt8], 4) == 4
+                || errno == EAGAIN
+        }
     }
 
     private func receive(_ expected: Kind...) throws -> (kind: Kind, bytes: [UInt8]) {
-        let head: [UInt8] = try read(4)
+        var head: [UInt8] = try read(4)
+        while head == [Kind.heartbeat.rawValue, 0, 0, 0] { head = try read(4) }
         let length: Int = head.dropFirst().reduce(0) { $0 << 8 | Int($1) }
         guard let kind = Kind(rawValue: head[0]), kind == .failure || expected.contains(kind),
             length <= Self.frameBytesMax

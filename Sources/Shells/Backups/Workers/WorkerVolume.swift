@@ -4,7 +4,6 @@ import ClusterSetup
 import Glibc
 import HostSystem
 import JSON
-import NIOCore
 import NodeConfiguration
 import Objects
 import ReplicatedStorage
@@ -31,18 +30,9 @@ struct WorkerVolume: Sendable {
     {
         // The worker decides how busy this thread is, so it must not have the daemon's priority.
         setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
-        let own: Int32 = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        let link: VolumeLink = VolumeLink(
-            own, to: "worker \(worker)",
-            TransferPatience(silence: TransferPatience.silenceMax + extraTime),
-            supervisor: supervisor)
-        try SocketAddress(unixDomainSocketPath: socketPath).withSockAddr { address, size in
-            guard connect(own, address, socklen_t(size)) == 0 else {
-                throw SystemError("connect to \(socketPath)")
-            }
-        }
-        try link.open(VolumeRequest(operation, volume), on: worker)
-        return link
+        return try VolumeLink.open(
+            VolumeRequest(operation, volume), on: worker, as: "worker", through: socketPath,
+            TransferPatience(silence: TransferPatience.silenceMax + extraTime), supervisor)
     }
 
     func inspect() throws -> VolumeState {

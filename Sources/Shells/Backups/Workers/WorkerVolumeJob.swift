@@ -51,28 +51,16 @@ struct WorkerVolumeJob: Sendable {
     private func withHooks(
         _ hooks: [BackupHook], _ body: @escaping @Sendable () throws -> SavedBackup
     ) async throws -> SavedBackup {
-        var failures: [Int: String] = [:]
-        func run(_ phase: BackupHook.Phase) async throws {
-            for (index, hook) in hooks.enumerated() where hook.phase == phase {
-                do {
-                    try await host.run(hook)
-                } catch {
-                    if phase == .pre, hook.isRequired {
-                        throw StorageError(hook.message(for: "\(error)"))
-                    }
-                    failures[index] = "\(error)"
-                }
-            }
-        }
         try await onThreadOfItsOwn { try BackupWorkspace.owe(hooks.filter { $0.phase == .post }) }
+        var failures: [Int: String] = await host.run(.pre, of: hooks)
         let result: Result<SavedBackup, any Error>
         do {
-            try await run(.pre)
+            try hooks.requireSuccess(of: .pre, failures)
             result = .success(try await onThreadOfItsOwn(body))
         } catch {
             result = .failure(error)
         }
-        try await run(.post)
+        failures.merge(await host.run(.post, of: hooks)) { $1 }
         try? await onThreadOfItsOwn { try BackupWorkspace.owe([]) }
         var saved: SavedBackup = try result.get()
         saved.hookFailures = failures

@@ -35,13 +35,7 @@ package actor WorkerVolumeService {
                     BackupWorkspace.cleanUp(configuration)
                 }
                 guard let owed, !owed.isEmpty else { return }
-                for hook in owed {
-                    do {
-                        try await host.run(hook)
-                    } catch {
-                        host.logger.error("\(hook.message(for: "\(error)"))")
-                    }
-                }
+                _ = await host.run(.post, of: owed)
                 try? await onThreadOfItsOwn { try BackupWorkspace.owe([]) }
             }
         await cleaning?.value
@@ -60,7 +54,8 @@ package actor WorkerVolumeService {
     package func serve(_ socket: Int32) async {
         let link: VolumeLink = VolumeLink(
             socket, to: "the server", TransferPatience(silence: Self.silenceMax, bytesPerSecond: 1))
-        guard let request = try? await onThreadOfItsOwn({ try link.accept() }) else { return }
+        guard let request: VolumeRequest = try? await onThreadOfItsOwn({ try link.accept() })
+        else { return }
         await cleanUp()
         let key: String? =
             switch request.operation {

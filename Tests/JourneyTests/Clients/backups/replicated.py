@@ -27,22 +27,25 @@ def create(kind, name, spec):
     shop("create", "--filename=-", stdin=json.dumps(manifest))
 
 
-def create_claim(name, size="64Mi", mode="ReadWriteMany"):
-    spec = {"accessModes": [mode], "resources": {"requests": {"storage": size}}}
+def create_claim(name, size="64Mi", mode="ReadWriteMany", **fields):
+    spec = {"accessModes": [mode], "resources": {"requests": {"storage": size}}, **fields}
     create("PersistentVolumeClaim", name, spec | {"storageClassName": "longhorn"})
 
 
-def start(claim, node=SPARE, name=None):
+def start(claim, node=SPARE, name=None, is_block=False):
     container = {
         "name": "main",
         "image": "busybox",
         "command": IDLE,
         "workingDir": "/data",
     }
+    use = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    if is_block:
+        use = {"volumeDevices": [{"name": "data", "devicePath": "/disk"}]}
     spec = {
         "nodeSelector": {"kubernetes.io/hostname": node},
         "terminationGracePeriodSeconds": 1,
-        "containers": [container | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}],
+        "containers": [container | use],
         "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": claim}}],
     }
     create("Pod", name or claim, spec)
@@ -88,6 +91,133 @@ def class_names():
     start("data")
     equal(inside("data", "stat -c %a ."), "777\n")
     inside("data", FILES)
+
+
+def set_hooks(pod, pre, post):
+    for phase, script in [("pre", pre), ("post", post)]:
+        command = json.dumps(["sh", "-ec", script])
+        annotation = f"{phase}.hook.backup.velero.io/command={command}"
+        shop("annotate", "--overwrite", "pod", pod, annotation)
+
+
+def last_backup(claim):
+    return json.loads(podmesh(f"backup list --pvc {claim} --output json"))["backups"][-1]
+
+
+def exported(claim):
+    """Returns the directory with the export's files."""
+    shell(f"cd {scene.inside}; rm -rf out out.tar; mkdir out")
+    podmesh(f"storage export {claim} out.tar")
+    shell(f"cd {scene.inside}; tar -xf out.tar -C out")
+    return scene.home / "out"
+
+
+def backed_up(claim):
+    podmesh(f"backup now --pvc {claim}")
+    backup = last_backup(claim)
+    equal(backup["consistency"], "hooks")
+    scene.restic("restore", "--no-lock", backup["id"], "--target", scene.home / backup["id"])
+    return scene.home / backup["id"] / "volume"
+
+
+def expect_unsynced_files(claim, pods):
+    for pod in pods:
+        set_hooks(pod, f"cp {pod}-1 {pod}-dump", f"rm {pod}-dump")
+    for read in [exported, backed_up]:
+        word = read.__name__
+        for pod in pods:
+            closed = f"for n in $(seq 10); do echo {word} >{pod}-$n; done"
+            inside(pod, f"rm -f {pod}-*; {closed}; exec >{pod}-open 2>&1; echo {word}; sleep 999 &")
+        files = read(claim)
+        for pod in pods:
+            equal([path.read_text() for path in files.glob(f"{pod}-*")], [f"{word}\n"] * 12)
+            inside(pod, f"test ! -e {pod}-dump")
+
+
+@check
+def unsynced_writes():
+    create_claim("single", mode="ReadWriteOnce")
+    create_claim("shared")
+    start("single")
+    expect_unsynced_files("single", ["single"])
+    start("shared")
+    start("shared", NODE, "near")
+    expect_unsynced_files("shared", ["shared", "near"])
+    remove("near", "shared")
+
+
+@check
+def unsynced_blocks():
+    create_claim("raw", "16Mi", "ReadWriteOnce", volumeMode="Block")
+    start("raw", is_block=True)
+    # The last close of a device would flush it.
+    inside("raw", "sleep 999 </disk >/dev/null 2>&1 & sleep 1; echo first 1<>/disk")
+    podmesh("storage export raw raw.img")
+    equal((scene.home / "raw.img").read_bytes()[:6], b"first\n")
+    inside("raw", "echo later 1<>/disk")
+    podmesh("backup now --pvc raw")
+    equal(scene.restic("dump", "--no-lock", last_backup("raw")["id"], "/volume")[:6], "later\n")
+    remove("raw")
+
+
+def signal_daemon(signal):
+    shell(f"kill -{signal} $(pgrep --oldest --full '^podmesh run')", SPARE)
+
+
+@check
+def post_hook_always_runs():
+    def begin_export():
+        set_hooks("single", "touch /tmp/held; sleep 4", "rm /tmp/held")
+        command = "podmesh storage export -n shop single lost.tar"
+        shell(f"cd {scene.inside}; {command} >lost.log 2>&1 & echo $! >lost.pid")
+        eventually("the pre hook runs", lambda: inside("single", "ls /tmp/held"))
+
+    def wait_for_post_hook():
+        eventually("the post hook runs", lambda: inside("single", "test -e /tmp/held || echo no"))
+
+    set_hooks("single", "touch /tmp/held; exit 3", "rm /tmp/held")
+    podmesh("storage export single lost.tar", fails=True, says="pre hook of Pod single failed")
+    inside("single", "test ! -e /tmp/held")
+    begin_export()
+    shell(f"kill -STOP $(cat {scene.inside}/lost.pid)")
+    wait_for_post_hook()
+    shell(f"kill -KILL $(cat {scene.inside}/lost.pid)")
+    begin_export()
+    signal_daemon("KILL")
+    log = scene.home / "lost.log"
+    eventually("the export fails", lambda: "could lack the latest writes" in log.read_text())
+    shell("podmesh up", SPARE)
+    wait_for_post_hook()
+    expect(not (scene.home / "lost.tar").exists())
+
+
+@check
+def silent_node():
+    set_hooks("single", "true", "true")
+    signal_daemon("STOP")
+    try:
+        podmesh("backup now --pvc single", fails=True, says=f"latest writes: node {SPARE}")
+    finally:
+        signal_daemon("CONT")
+    equal(last_backup("single")["consistency"], "unsynced")
+    wait_for("single")
+    backed_up("single")
+
+
+@check
+def backup_needs_its_stamp():
+    before = last_backup("single")
+    shell(f"""
+        cd {scene.inside}; cp /usr/bin/rbd rbd; touch no-stamp; chmod +x no-stamp
+        echo '#!/bin/sh\ncase "$*" in *podmesh.stamp*) echo broken >&2; exit 1; esac' >no-stamp
+        echo exec $PWD/rbd '"$@"' >>no-stamp; mount --bind no-stamp /usr/bin/rbd
+    """)
+    try:
+        podmesh("backup now --pvc single", fails=True, says="broken")
+    finally:
+        shell("umount --lazy /usr/bin/rbd")
+    equal(last_backup("single"), before)
+    remove("single")
 
 
 @check
