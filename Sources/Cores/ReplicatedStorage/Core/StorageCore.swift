@@ -49,8 +49,6 @@ package struct StorageObjects: Sendable {
     package var volumes: [PersistentVolume] = []
     package var classes: [StorageClass] = []
     package var attachments: [VolumeAttachment] = []
-    /// A server that would misjudge CephFS's pools; looked for only while a PVC waits for them.
-    package var serverWithoutSharing: String?
 
     package init() {}
 }
