@@ -15,6 +15,8 @@ package struct BackupLabel: Sendable, Equatable {
         case live
         /// One point in time, but a node that uses the volume has not flushed it, or run its hooks.
         case unsynced
+        /// One point in time, but with a wrong target in a symbolic link.
+        case altered
         /// It needs data that the repository has lost.
         case damaged
         /// It has no receipt, so its run did not end well.

@@ -44,6 +44,8 @@ package struct SavedBackup: Sendable, Equatable, Codable {
         case noPause(String)
         /// A node that uses the replicated volume has not prepared it for the snapshot.
         case unsynced(String)
+        /// restic has changed the target of the symbolic link at this path.
+        case alteredLink(String)
     }
 
     /// restic's short ID.
@@ -112,6 +114,7 @@ struct BackupAttempt: Sendable {
     var consistency: BackupLabel.Consistency {
         guard !isDamaged else { return .damaged }
         if case .unsynced = saved?.tear { return .unsynced }
+        if case .alteredLink = saved?.tear { return .altered }
         return saved?.tear != nil ? .live : hasRunHooks ? .hooks : .snapshot
     }
 
@@ -123,6 +126,9 @@ struct BackupAttempt: Sendable {
         case .changed: return "it holds no single instant: other files changed in each attempt"
         case .noPause(let cause): return "it holds no single instant: \(cause)"
         case .unsynced(let cause): return "it may lack the latest writes: \(cause)"
+        case .alteredLink(let path):
+            return "restic alters a link whose target is not UTF-8; install restic 0.16, or change "
+                + path
         }
     }
 }

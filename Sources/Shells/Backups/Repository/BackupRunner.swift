@@ -142,7 +142,8 @@ struct BackupRunner: Sendable {
                     tags: label.tags)
             }
         }
-        (saved.hookFailures, saved.tear) = (flush.hookFailures, flush.gap.map { .unsynced($0) })
+        saved.hookFailures = flush.hookFailures
+        if let gap = flush.gap { saved.tear = .unsynced(gap) }
         return saved
     }
 }

@@ -151,7 +151,8 @@ extension ResticProcess {
     {
         let words: [String] =
             Self.backup(label.title, label.tags) + (options.readsAllFiles ? ["--force"] : [])
-        return try response(to: run(words + [Self.volumeName], in: parent)) { error in
+        let outcome: Outcome = try run(words + [Self.volumeName], in: parent)
+        var saved: SavedBackup = try response(to: outcome) { error in
             // ENOENT, as versions before and after 0.17 print it. Some lose the cause.
             let (cause, item): (String, String) = (
                 error["error"]?.text ?? "", error["item"]?.string ?? ""
@@ -160,6 +161,8 @@ extension ResticProcess {
                 || cause.hasByteSuffix("no such file or directory\"}")
                 || (item.hasBytePrefix(parent) && access(item, F_OK) != 0 && errno == ENOENT)
         }
+        saved.tear = try alteredLink(below: "\(parent)/\(Self.volumeName)").map { .alteredLink($0) }
+        return saved
     }
 
     /// restic saves a snapshot also if it cannot read some files, and then exits with 3.

@@ -1,6 +1,7 @@
 """Backups, exports and class names of replicated volumes. Each check builds on those before it."""
 
 import json
+import os
 import struct
 
 from checks import check, equal, eventually, expect, run
@@ -201,6 +202,19 @@ def silent_node():
         signal_daemon("CONT")
     equal(last_backup("single")["consistency"], "unsynced")
     wait_for("single")
+    backed_up("single")
+
+
+@check
+def link_target_is_not_text():
+    inside("single", "mkdir links; ln -s é links/text; ln -s $(printf 'caf\\351') links/bytes")
+    shell("podmesh backup now --namespace shop --pvc single || :")
+    backup = last_backup("single")
+    scene.restic("restore", "--no-lock", backup["id"], "--target", scene.home / "links")
+    if os.readlink(bytes(scene.home / "links/volume/links/bytes")) != b"caf\xe9":
+        equal(backup["consistency"], "altered")
+        podmesh("backup list --pvc single", says="install restic 0.16, or change links/bytes")
+    inside("single", "rm links/bytes")
     backed_up("single")
 
 
