@@ -54,6 +54,16 @@ package struct BackupHook: Sendable, Equatable, Codable {
         isRequired = annotations[prefix + "on-error"] != "Continue"
     }
 
+    private static let freezers: [Substring] = ["fsfreeze", "xfs_freeze"]
+
+    fileprivate var isFreezer: Bool {
+        Self.freezers.contains(command.first?.splitBytes(separator: "/").last ?? "")
+    }
+
+    fileprivate var mentionsFreezer: Bool {
+        command.flatMap { $0.matches(of: /[\w.-]+/) }.contains { Self.freezers.contains($0.0) }
+    }
+
     package func message(for failure: String) -> String {
         "the \(phase.rawValue) hook of Pod \(pod) failed: \(failure)"
     }
@@ -62,14 +72,25 @@ package struct BackupHook: Sendable, Equatable, Codable {
 extension [BackupHook] {
     /// Those of a PVC's Pods, the pre hooks first. A Pod that is being deleted may be left over
     /// from a dead node, which its replicated volume has left.
+    ///
+    /// No hook may freeze a file system: a local volume's is the node's own, and any stays frozen
+    /// if the container dies. So Velero's example is left out, and a script with it is rejected.
     package init(of target: BackupClaim, among pods: [Pod]) throws(StorageError) {
-        self = []
-        for phase in [BackupHook.Phase.pre, .post] {
-            for pod in pods where pod.uses(claim: target.claim.name) {
-                guard target.volume?.image == nil || !pod.isBeingDeleted else { continue }
-                if let hook = try BackupHook(phase, of: pod) { append(hook) }
+        var (before, after): ([BackupHook], [BackupHook]) = ([], [])
+        for pod in pods where pod.uses(claim: target.claim.name) {
+            guard target.volume?.image == nil || !pod.isBeingDeleted else { continue }
+            let (pre, post): (BackupHook?, BackupHook?) = (
+                try BackupHook(.pre, of: pod), try BackupHook(.post, of: pod)
+            )
+            guard pre?.mentionsFreezer != true || pre?.isFreezer == true else {
+                throw StorageError(
+                    "the pre hook of Pod \(pod.name) freezes a file system, which can hang its "
+                        + "node; take that out of its hooks, since podmesh does not need it")
             }
+            if let pre, !pre.isFreezer { before.append(pre) }
+            if let post, pre?.isFreezer != true || !post.isFreezer { after.append(post) }
         }
+        self = before + after
     }
 
     /// - Parameter failures: their causes, by the hook's index.

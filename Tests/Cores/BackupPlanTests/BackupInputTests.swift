@@ -33,6 +33,24 @@ import Testing
         #expect(throws: StorageError.self) { try hook(fields) }
     }
 
+    @Test(arguments: [
+        (#"["/sbin/fsfreeze", "--freeze", "/v"]"#, #"["/sbin/fsfreeze", "-u", "/v"]"#, ""),
+        (#"["xfs_freeze", "-f", "/v"]"#, "notify", "notify"),
+        ("fsfreeze.sh", #"["fsfreeze", "-u", "/v"]"#, "fsfreeze.sh fsfreeze"),
+        (#"["sh", "-c", "dump;/sbin/fsfreeze -f /v"]"#, "thaw", "rejected"),
+        (#"["sudo", "fsfreeze", "-f", "/v"]"#, "thaw", "rejected"),
+    ])
+    func `no hook is seen to freeze a file system`(pre: String, post: String, programs: String) {
+        let annotations: JSON = [
+            "pre.hook.backup.velero.io/command": .string(pre),
+            "post.hook.backup.velero.io/command": .string(post),
+        ]
+        let hooks = try? [BackupHook](
+            of: BackupClaim(VolumeClaim(["metadata": ["name": "data"]]), nil),
+            among: [BackupWorld.pod(using: "data", annotations: annotations)])
+        #expect(hooks?.map { $0.command[0] }.joined(separator: " ") ?? "rejected" == programs)
+    }
+
     @Test(
         arguments: [
             ("/mnt/a b", .directory), ("s3:https://host:9000/bucket", .s3),
