@@ -221,9 +221,9 @@ import Testing
         }
         #expect(later.allSatisfy { !$0.problems.isEmpty })
         #expect(later.map { $0.problems.contains(where: \.isError) } == [false, true])
-        let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
-        world.apply(.patch(ObjectKey(.nodes, name: "b"), labels))
-        #expect(world.report.problems.map { $0.message.contains("on a worker") } == [true])
+        let volume = ObjectKey(.persistentVolumes, name: world.claim("files").volumeName)
+        world.apply(.patch(volume, ["spec": ["local": .null]]))
+        #expect(world.report.problems.map { $0.message.contains("neither local nor") } == [true])
         set(["restic.repository": .null])
         #expect(world.report.problems.map { $0.message.contains("backups are off") } == [true])
     }

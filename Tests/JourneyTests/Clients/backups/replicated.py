@@ -31,6 +31,8 @@ def create(kind, name, spec):
 def create_claim(name, size="64Mi", mode="ReadWriteMany", **fields):
     spec = {"accessModes": [mode], "resources": {"requests": {"storage": size}}, **fields}
     create("PersistentVolumeClaim", name, spec | {"storageClassName": "longhorn"})
+    if mode == "ReadWriteMany":
+        shop("annotate", "pvc", name, "podmesh.io/allow-ceph-fuse=true")
 
 
 def start(claim, node=SPARE, name=None, is_block=False):
