@@ -8,7 +8,8 @@ from machines import Machine
 from scene import NODE, SPARE, Scene, join_spare, kubectl, reset_spare, script, shell
 
 LEDGER = "/var/lib/ledger"
-PORT = 8025
+PORT, SERVICE_PORT = 8025, 8026
+OWN_SERVICE = ("$CLIENT_SERVICE_HOST", SERVICE_PORT)
 
 
 def deployment(name, command, **fields):
@@ -33,21 +34,23 @@ def on_spare(command, text):
     eventually(text, lambda: shell(command, SPARE, says=text), within=120)
 
 
-def fetch(host):
+def fetch(host, port=PORT):
     """From a Pod of the restored cluster."""
-    get = f"wget -qT 3 -O- http://{host}:{PORT}/name || echo unreachable"
+    get = f"timeout 3 wget -qO- http://{host}:{port}/name || echo unreachable"
     return f"kubectl exec deployment/client -- sh -c '{get}'"
 
 
 def start_production():
-    """Returns the addresses at which its mail server responds."""
+    """Returns the addresses of its mail server and of its LoadBalancer Service."""
     address = Machine(NODE).record()["address"]
-    balanced = address.rsplit(".", 1)[0] + ".240"
-    set_pool(f"{balanced}/32")
-    serve = f"echo mailbox >/tmp/name; httpd -f -h /tmp -p {PORT}"
+    pool = address.rsplit(".", 1)[0] + ".24"
+    set_pool(f"{pool}0/29")
+    eventually("the spare is gone", lambda: kubectl("get", "nodes").count(" Ready") == 1)
+    serve = f"mkdir -p /www; echo mailbox >/www/name; httpd -f -h /www -p {PORT}"
     deployment("mail", serve, hostNetwork=True)
-    deployment("client", serve.replace("mailbox", "client"))
-    kubectl("expose", "deployment", "client", f"--port={PORT}", "--type=LoadBalancer")
+    deployment("client", serve.replace("mailbox", "itself"))
+    ports = [f"--port={SERVICE_PORT}", f"--target-port={PORT}"]
+    kubectl("expose", "deployment", "client", *ports, "--type=LoadBalancer")
     volume = {"name": "data", "hostPath": {"path": LEDGER, "type": "DirectoryOrCreate"}}
     deployment("ledger", "ls /data; touch /data/rows; echo started; sleep 9999", volumes=[volume])
     policy = {
@@ -57,7 +60,8 @@ def start_production():
         "spec": {"podSelector": {}, "policyTypes": ["Egress"], "egress": [{}]},
     }
     kubectl("create", "--filename=-", stdin=json.dumps(policy))
-    eventually("it has the address", lambda: kubectl("get", "service/client", out=balanced))
+    eventually("it has the address", lambda: kubectl("get", "service/client", out=pool))
+    balanced = kubectl.get("service/client")["status"]["loadBalancer"]["ingress"][0]["ip"]
     eventually("it reaches the server", lambda: shell(fetch(address), says="mailbox"))
     return address, balanced
 
@@ -66,12 +70,12 @@ def rehearse(scene, address, balanced):
     # Under another name, so that the original's Node is still there.
     text = scene.follow("--rehearse", "--yes", node=SPARE)
     shell(f"kubectl cordon {NODE}; kubectl delete pods --all --force", SPARE)
-    on_spare(fetch("client"), "client")
+    on_spare(fetch(*OWN_SERVICE), "itself")
     shell(fetch(address), SPARE, says="unreachable")
     pod = kubectl.get("pods", "--selector=app=client")["items"][0]
     shell(fetch(pod["status"]["podIP"]), SPARE, says="unreachable")
     on_spare("kubectl get service client", Machine(SPARE).record()["address"])
-    shell(fetch(balanced), SPARE, says="unreachable")
+    shell(fetch(balanced, SERVICE_PORT), SPARE, says="unreachable")
     on_spare("kubectl get events", "podmesh backup allow hostNetwork")
     on_spare("kubectl get events", f"podmesh backup accept --host-path {LEDGER}")
     expect(LEDGER in text, text)
@@ -79,10 +83,10 @@ def rehearse(scene, address, balanced):
 
     script("kill", SPARE)
     script("start", SPARE)
-    on_spare(fetch("client"), "client")
+    on_spare(fetch(*OWN_SERVICE), "itself")
     shell(fetch(address), SPARE, says="unreachable")
     shell("nft flush ruleset", SPARE)
-    on_spare(fetch("client"), "client")
+    on_spare(fetch(*OWN_SERVICE), "itself")
     shell(fetch(address), SPARE, says="unreachable")
 
     scene.follow("backup accept --host-path", node=SPARE, fails=True, says=LEDGER)
