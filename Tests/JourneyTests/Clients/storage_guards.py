@@ -96,7 +96,7 @@ def sparse_files_do_not_fill_the_storage():
     write = "exec sparse -- sh -c 'echo text >/data/1 || echo denied'"
     soon("it is mounted without the right to write", lambda: kubectl(write) == "denied\n")
     nothing_was_harmed()
-    kubectl("exec sparse -- sh -c 'rm /data/[0-9]*'")
+    soon("files are deleted", lambda: kubectl("exec sparse -- sh -c 'rm -f /data/[0-9]*'") == "")
     soon("it takes data again", lambda: kubectl(write) == "")
     kubectl("delete pod,pvc sparse")
 
@@ -109,8 +109,8 @@ def readable_on_the_link():
     write_to_both(text)
     on(SECOND, f"curl --silent --noproxy '*' {FIRST.record()['address']}:10256/end-{text}")
     soon("it has all", lambda: on(FIRST, f"grep -c end-{text} link"))
-    found = on(FIRST, f"pkill tcpdump; grep -aoE '[a-z]+-{text}' link; rm link")
-    return {word.partition("-")[0] for word in found.split()} - {"end"}
+    found = on(FIRST, f"pkill tcpdump; grep -aoE '(shared|image)-{text}' link; rm link")
+    return {word.partition("-")[0] for word in found.split()}
 
 
 @check
