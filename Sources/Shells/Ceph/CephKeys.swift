@@ -132,7 +132,8 @@ extension CephFiles {
                 let signs: [String] = [
                     "handle_auth_bad_method", "permission denied (error connect",
                 ]
-                guard .now < deadline, signs.contains(where: { "\(error)".containsBytes($0) })
+                guard .now < deadline, cluster?.keyGeneration ?? 0 > 0,
+                    signs.contains(where: { "\(error)".containsBytes($0) })
                 else { throw error }
                 try await Task.sleep(for: .seconds(1))
             }

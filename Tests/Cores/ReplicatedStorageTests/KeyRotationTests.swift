@@ -166,6 +166,14 @@ import Testing
         #expect(stored.map(\.name) == ["osd.2", "mds.node-n2"])
     }
 
+    @Test mutating func `a restored copy of the cluster leaves the original's keys alone`() {
+        rotate()
+        users.append(CephUser("client.rbd", key: "k", [:]))
+        #expect(stored.count == 1)
+        local.member = nil
+        #expect(stored == [])
+    }
+
     @Test mutating func `a restored snapshot does not bring old keys back`() {
         local.cluster = view.cluster
         local.cluster?.keyGeneration = 2

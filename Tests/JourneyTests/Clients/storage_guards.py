@@ -118,7 +118,8 @@ def wireguard_encrypts_volumes_that_are_mounted_already():
     equal(readable_on_the_link(), {"shared", "image"})
     for machine in STORING:
         stop(machine)
-        on(machine, "echo 'network: {encryption: wireguard}' >>/etc/podmesh/config.yaml")
+        edit = r"/^network:/{n; s/^ +/&encryption: wireguard\n&/}"
+        on(machine, f"sed -Ei '{edit}' /etc/podmesh/config.yaml")
         start(machine)
         soon("the API is back", lambda at=machine: kubectl("get pvc files", at))
     for machine in STORING:

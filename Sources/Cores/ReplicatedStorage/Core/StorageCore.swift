@@ -109,7 +109,9 @@ package struct StorageCore: Sendable {
         if !runner.isBusy(.flapping), let task = flapping.begin(view, member.local, at: now) {
             runner.start(task, &out)
         }
-        if !runner.isBusy(.keys), let task = keys.begin(view, at: now) { runner.start(task, &out) }
+        if !runner.isBusy(.keys), let task = keys.begin(view, member.local, at: now) {
+            runner.start(task, &out)
+        }
         if !runner.isBusy(.overruns), let task = overruns.begin(view, member.local, at: now) {
             runner.start(task, &out)
         }
@@ -117,7 +119,9 @@ package struct StorageCore: Sendable {
         coordinator.advance(view, &runner, at: now, &out)
         coordinator.noteStarted(runner.startBacklog(&out))
         // What is due and has not begun waits for a result, or for another view.
-        let rounds: [Instant] = [member.due, clients.due, flapping.due, relay.retryDue]
+        let rounds: [Instant] = [
+            member.due, clients.due, flapping.due, relay.retryDue, keys.due, overruns.due,
+        ]
         deadline = (coordinator.deadlines + readers.deadlines + rounds).filter { $0 > now }.min()
     }
 

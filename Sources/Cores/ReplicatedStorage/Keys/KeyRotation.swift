@@ -48,8 +48,12 @@ struct KeyRotation: Sendable {
 
     init(node: String) { self.node = node }
 
-    mutating func begin(_ view: StorageView, at now: Instant) -> StorageTask? {
-        guard view.isCoordinator(node), let cluster = view.cluster, !view.servers.isEmpty else {
+    mutating func begin(_ view: StorageView, _ local: LocalStorage, at now: Instant) -> StorageTask?
+    {
+        // A machine that only has a member's name, as after a restore, may be another cluster's.
+        guard view.isCoordinator(node), let cluster = view.cluster, !view.servers.isEmpty,
+            local.member?.uuid == cluster[node]?.uuid
+        else {
             (due, unusedSince) = (now, [:])
             return nil
         }
