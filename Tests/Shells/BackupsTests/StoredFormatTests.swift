@@ -24,6 +24,7 @@ import Testing
 /// Since 0.14.0, `kubelet` has the records of one staged and published CSI volume. Since 0.15.0,
 /// `data` has a scheduled snapshot and Ceph's records. `test-upgrade` covers Ceph's own files.
 /// Since 0.16.0, `worker` is a worker's data directory, and `repository` is restic's.
+/// Since 0.17.0, the CSI volume is one of CephFS, and the repository has it and a worker's PVC.
 @Suite struct StoredFormatTests {
     func configMaps(in store: StoreCore) -> [String] {
         store.snapshot.list(.namespace(group: "", resource: "configmaps", namespace: "default"))
@@ -49,7 +50,7 @@ import Testing
         #expect(directories == ["/var/lib/podmesh/volumes", "/var/lib/volumes"])
     }
 
-    @Test(arguments: ["0.15.0"])
+    @Test(arguments: ["0.15.0", "0.17.0"])
     func `the records of replicated storage open, and are written as they were`(version: String)
         throws
     {
@@ -77,7 +78,7 @@ import Testing
         #expect(try archive.summary().objects > 0)
     }
 
-    @Test(arguments: ["0.16.0"])
+    @Test(arguments: ["0.16.0", "0.17.0"])
     func `a worker's saved view opens, and is written as it was`(version: String) throws {
         let folder = try unpack(version)
         let path = "\(folder.path)/worker"
@@ -90,18 +91,21 @@ import Testing
         #expect(try SavedView(decoding: bytes).encoded() == bytes)
     }
 
-    @Test(arguments: ["0.16.0"])
-    func `a restic repository lists its backups`(version: String) async throws {
+    @Test(arguments: [("0.16.0", []), ("0.17.0", ["default/on-worker", "default/shared"])])
+    func `a restic repository lists its backups`(version: String, claims: [String]) async throws {
         let folder = try unpack(version)
         defer { withExtendedLifetime(folder) {} }
         let restic = try ResticProcess(
             "\(folder.path)/repository",
             credentials: ["RESTIC_PASSWORD": Array("format-test".utf8)], in: "the test")
-        let titles = try await restic.listPatiently().map(\.label.title)
-        #expect(Set(titles) == [BackupLabel.clusterTitle])
+        let backups = try await restic.listPatiently()
+        #expect(Set(backups.map(\.label.title)) == Set([BackupLabel.clusterTitle] + claims))
+        let volumes = backups.filter { claims.contains($0.label.title) }
+        #expect(volumes.filter(\.isSound).count == claims.count)
+        #expect(volumes.filter(\.label.isArchive).map(\.label.title) == Array(claims.prefix(1)))
     }
 
-    @Test(arguments: ["0.13.0", "0.14.0", "0.15.0", "0.16.0"])
+    @Test(arguments: ["0.13.0", "0.14.0", "0.15.0", "0.16.0", "0.17.0"])
     func `the data directory, WAL, snapshot and backup open`(version: String) throws {
         let folder = try unpack(version)
         let path = "\(folder.path)/data"
