@@ -35,10 +35,16 @@ END
     before_upgrade=$(date --utc --date "1 second" +%FT%TZ)
 }
 
-# back_up WORD: writes it to the PVC, and backs up the cluster.
+# back_up WORD [PVC]: writes it to the PVC, and backs up everything or that PVC.
 back_up() {
     kubectl exec notes -- sh -c "echo $1 >/data/word"
-    expect "the $1 cluster is backed up" in_machine machine-1 podmesh backup now
+    expect "the $1 cluster is backed up" in_machine machine-1 podmesh backup now ${2:+--pvc "$2"}
+}
+
+# Its node is not upgraded yet, and 0.17.0 flushes no volume on request.
+back_up_journal() {
+    text=$(in_machine machine-1 podmesh backup now --pvc journal 2>&1) ||
+        echo "$text" | expect "the volume's old node is named" grep 'machine-3.*too old'
 }
 
 # check_restore WORD [TIME]: a copy from the newest backup until then has that word.
