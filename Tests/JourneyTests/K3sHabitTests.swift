@@ -280,6 +280,9 @@ extension JourneyTests {
         {
             let place = "nodeName: machine-2"
             try await startPod("older", place)
+            // The daemon has not restarted a containerd that is the installed one.
+            try await cluster.administer(
+                "machine-1", "pgrep --parent 1 --full '^containerd --config /run/podmesh'")
             let sleepers = "pgrep --full '^sleep 1h'"
             let before = try await cluster.administer("machine-2", sleepers)
             try await cluster.administer(
