@@ -122,7 +122,7 @@ import Testing
                 [JSONPatch{op: 'test', path: '/data/key', value: 'what'},
                  JSONPatch{op: 'remove', path: '/data/key'}]
                 """), data: ["key": "value"]),
-        Case(mutation: patch("[]"), data: ["key": "value"]),
+        Case(mutation: patch("true ? [] : [JSONPatch{}]"), data: ["key": "value"]),
         Case(
             mutation: configuration("Object{data: {'b': object.metadata.name}}"),
             data: ["key": "value", "b": "x"]),
@@ -135,7 +135,7 @@ import Testing
             message: "Internal error occurred: strict decoding error: unknown field \"what\"",
             code: 500),
         Case(
-            mutation: patch("[JSONPatch{}] + object.metadata.map(name, object)"),
+            mutation: patch("[JSONPatch{}] + dyn([object])"),
             message: "must evaluate to list(JSONPatch) but got list"),
         Case(
             mutation: configuration("Object{data: {'a': object.data.b}}"),
@@ -447,7 +447,7 @@ import Testing
     }
 
     @Test func `a policy is completed`() throws {
-        var harness = try harness(policy([Self.patch("[]")]))
+        var harness = try harness(policy([Self.configuration("Object{}")]))
         let stored = try harness.expect(.get, "\(base)/mutatingadmissionpolicies/p", code: 200)
         #expect(stored["spec"]?["failurePolicy"] == "Fail")
         #expect(stored["spec"]?["matchConstraints"]?["matchPolicy"] == "Equivalent")

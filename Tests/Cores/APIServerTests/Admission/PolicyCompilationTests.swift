@@ -24,7 +24,7 @@ import Testing
         validation: object.a in ['a', object.b] => expected type 'string' but found 'dyn'
         validation: variables.flag && variables.names[0] == 'a' && variables.user.any == 1
         validation: variables.names[0] == 1 => no matching overload for '_==_'
-        validation: jsonpatch.escapeKey('a') == 'a' => undeclared reference to 'jsonpatch'
+        validation: jsonpatch.escapeKey('a') == 'a' => undeclared reference to 'jsonpatch
         variable: variables.names.lenght() => undeclared reference to 'lenght'
         variable: variables.last => undefined field 'last'
         variable: Object.spec{} => undeclared reference to 'Object'
@@ -42,6 +42,7 @@ import Testing
         jsonPatch: object.a ? [] : [JSONPatch{op: 'add', path: '/' + jsonpatch.escapeKey('a')}]
         jsonPatch: object.a.map(x, JSONPatch{path: x, value: Object.spec{a: 1}})
         jsonPatch: [JSONPatch{path: jsonpatch.escapekey('a')}] => undeclared reference
+        jsonPatch: [] => must evaluate to list(JSONPatch) but got list(dyn)
         jsonPatch: [object] => must evaluate to list(JSONPatch) but got list(dyn)
         applyConfiguration: Object{a: Object.spec{}.b, c: [Object.c{}] + object.c}
         applyConfiguration: Object{a: object.a.toLower()} => undeclared reference to 'toLower'
