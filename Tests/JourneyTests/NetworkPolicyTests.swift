@@ -196,7 +196,7 @@ extension JourneyTests {
             try await allow(
                 "{to: [{ipBlock: {cidr: \(node)/32}}], ports: [{port: 6443}]}", open: ["api"])
             // Its neighbour has no policy, and the node's probes still get their responses.
-            #expect(try await reaches(Self.server, "\(node):10256/healthz"))
+            for line in paths.values { #expect(try await run(line, in: Self.server).succeeded) }
             let near = try await address(of: Self.near)
             try await cluster.shell(Self.near.machine, "busybox wget -qO- http://\(near):8080")
         }
