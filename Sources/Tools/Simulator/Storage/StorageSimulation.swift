@@ -95,6 +95,11 @@ package struct StorageSimulation {
     private mutating func command(
         on index: Int, _ decide: (StorageRequest) throws(StorageError) -> [StorageAction]
     ) {
+        // Commands wait while Ceph and the node's files have different keys.
+        for _ in 0..<20
+        where world.api.view.cluster?.keyGeneration ?? 0 > 0 && !world.reachesCeph(index) {
+            world.tick()
+        }
         let request: StorageRequest = StorageRequest(
             on: world.nodes[index].name, world.local(index), world.api.view.cluster,
             world.reachesCeph(index) ? world.ceph.state(.images) : nil)
