@@ -26,6 +26,7 @@ private final class Puller: Sendable {
         disabled_plugins = ["io.containerd.nri.v1.nri", "io.containerd.internal.v1.opt"]
         grpc.address = "\(path)/socket"
         plugins."io.containerd.grpc.v1.cri".cni.conf_dir = "\(path)/cni"
+        plugins."io.containerd.grpc.v1.cri".registry.config_path = "\(path)"
         """.write(toFile: "\(path)/config.toml", atomically: false, encoding: .utf8)
         processes = try [
             "registry": ["python3", "\(Self.root)/Tests/JourneyTests/Clients/slow_registry.py"],
@@ -64,6 +65,14 @@ private final class Puller: Sendable {
             }
             try await Task.sleep(for: .milliseconds(50))
         }
+    }
+
+    func waitUntilReady() async throws {
+        try await wait { await client.readiness().isReady && !lines.isEmpty }
+        // containerd 2 would use TLS.
+        try Folder.make("\(folder.path)/_default")
+        try "server = 'http://127.0.0.1:\(lines[0])'\n[host]\n".write(
+            toFile: "\(folder.path)/_default/hosts.toml", atomically: false, encoding: .utf8)
     }
 
     func pull(_ name: String) async throws -> ImageState? {
@@ -106,7 +115,7 @@ private final class Puller: Sendable {
     {
         let puller = try Puller(program)
         defer { puller.stop() }
-        try await puller.wait { await puller.client.readiness().isReady && !puller.lines.isEmpty }
+        try await puller.waitUntilReady()
         async let first = puller.pull("slow:1")
         async let second = puller.pull("slow:2")
         let error = await #expect(throws: (any Error).self) { try await puller.pull("stalled:1") }
@@ -122,7 +131,7 @@ private final class Puller: Sendable {
     {
         let puller = try Puller(program)
         defer { puller.stop() }
-        try await puller.wait { await puller.client.readiness().isReady && !puller.lines.isEmpty }
+        try await puller.waitUntilReady()
         try await puller.cancelHalfway("warm", number: 1)
         #expect(try await puller.downloads() == 1)
         #expect(await puller.warm("warm:1", number: 2))
