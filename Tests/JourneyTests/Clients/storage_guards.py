@@ -88,15 +88,16 @@ def only_the_writer_of_a_deleted_file_is_stopped():
 @check
 def sparse_files_do_not_fill_the_storage():
     claim("sparse", "100Mi")
-    fill = """cd /data; [ -e done ] && exec sleep 9999; touch done
+    # The sizes of deeper files reach the quota later.
+    fill = """[ -e /data/a ] && exec sleep 9999; mkdir -p /data/a/b/c; cd /data/a/b/c
         for name in $(seq 40); do truncate -s 90M $name; done
         for name in $(seq 40); do dd if=/dev/zero of=$name bs=1M count=90 conv=notrunc; done"""
     run_pod("sparse", SECOND, "sparse", fill)
     says("holds far more than its size")
-    write = "exec sparse -- sh -c 'echo text >/data/1 || echo denied'"
+    write = "exec sparse -- sh -c 'echo text >/data/a/b/c/1 || echo denied'"
     soon("it is mounted without the right to write", lambda: kubectl(write) == "denied\n")
     nothing_was_harmed()
-    soon("files are deleted", lambda: kubectl("exec sparse -- sh -c 'rm -f /data/[0-9]*'") == "")
+    soon("files are deleted", lambda: kubectl("exec sparse -- sh -c 'rm -f /data/a/b/c/*'") == "")
     soon("it takes data again", lambda: kubectl(write) == "")
     kubectl("delete pod,pvc sparse")
 
@@ -109,7 +110,8 @@ def readable_on_the_link():
     write_to_both(text)
     on(SECOND, f"curl --silent --noproxy '*' {FIRST.record()['address']}:10256/end-{text}")
     soon("it has all", lambda: on(FIRST, f"grep -c end-{text} link"))
-    found = on(FIRST, f"pkill tcpdump; grep -aoE '(shared|image)-{text}' link; rm link")
+    found = on(FIRST, f"pkill tcpdump; grep -aoE '(shared|image)-{text}' link || true")
+    on(FIRST, "rm link")
     return {word.partition("-")[0] for word in found.split()}
 
 
