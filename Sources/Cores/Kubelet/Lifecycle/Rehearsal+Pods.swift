@@ -2,6 +2,8 @@ import JSON
 import Objects
 
 extension Rehearsal {
+    private static let ownHosts: [String] = ["", "localhost", "127.0.0.1"]
+
     /// Why the Pod must wait: no rule can tell these packets from the node's own.
     func refusal(of pod: Pod) -> String? {
         if pod.usesHostNetwork {
@@ -13,7 +15,7 @@ extension Rehearsal {
         }
         for handler in handlers {
             guard let host = (handler["httpGet"] ?? handler["tcpSocket"])?["host"]?.string,
-                !["", "localhost", "127.0.0.1"].contains(host),
+                !Self.ownHosts.contains(host),
                 let refusal = refusal(ofWebhookAt: host, nodes: [])
             else { continue }
             return "a probe or hook of the Pod calls another host, but \(refusal)"
