@@ -31,8 +31,10 @@ power_on() {
     pid_of "$1" >/dev/null && return 0
     folder=$state/machines/$1
     rm -f "$folder/pid" "$folder/plugged"
-    # machine-init puts the package's script drain-output there.
-    sed 's|/usr/bin/crun|/run/podmesh/runtimes/crun|' "$scripts/lib/machines/containerd.toml" \
+    # As on a node with its own containerd, crun is called through this script.
+    install "$scripts/packaging/drain-output" "$folder/disk/etc/containerd/crun"
+    ln -sfn /usr/bin "$folder/disk/etc/containerd/real"
+    sed 's|/usr/bin/crun|/etc/containerd/crun|' "$scripts/lib/machines/containerd.toml" \
         >"$folder/disk/etc/containerd/config.toml"
     is_installed "$1" || cp "$configs/$1.yaml" "$folder/disk/etc/podmesh/config.yaml"
     sync_loop_disk "$folder/disk"
