@@ -221,8 +221,7 @@ package final class RuntimeClient: Sendable {
                 host: host, port: port, service: service, timeout: timeout)
         case .listImages:
             return .images(await addingArchitectures(to: try await listImages(options)))
-        case .removeImage(let id):
-            try await removeImage(id, options)
+        case .removeImage(let id): try await removeImage(id, options)
         case .statistics(let podRoot, let folders, let groups, let claims):
             return try await statistics(
                 podRoot: podRoot, folders: folders, groups: groups, claims: claims, options)
