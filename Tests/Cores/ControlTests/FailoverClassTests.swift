@@ -17,6 +17,8 @@ import Testing
         var modes: JSON = []
         var isReadOnly = false
         let rolling: FailoverPolicy
+        /// Whether a Pod that must not run twice waits, although a replica would move.
+        var holdsOneWriter = false
     }
 
     private static let csi: JSON = [
@@ -40,8 +42,8 @@ import Testing
         Volume(source: host("/srv/db"), modes: ["ReadWriteOnce"], rolling: .wait),
         Volume(source: host("/srv/db"), modes: ["ReadWriteMany"], rolling: .wait),
         Volume(source: ["local": ["path": "/mnt/a"]], modes: ["ReadWriteOnce"], rolling: .wait),
-        Volume(source: nfs, rolling: .replace),
-        Volume(source: nfs, modes: ["ReadWriteMany"], rolling: .replace),
+        Volume(source: nfs, rolling: .replace, holdsOneWriter: true),
+        Volume(source: nfs, modes: ["ReadWriteMany"], rolling: .replace, holdsOneWriter: true),
         Volume(source: nfs, modes: ["ReadWriteOnce"], rolling: .wait),
         Volume(source: csi, modes: ["ReadWriteOncePod"], rolling: .fence),
         Volume(source: csi, modes: ["ReadWriteOnce", "ReadOnlyMany"], rolling: .fence),
@@ -51,6 +53,7 @@ import Testing
         Volume(source: csi, modes: ["ReadOnlyMany"], rolling: .replace),
         Volume(source: csi, modes: ["ReadWriteOnce", "ReadWriteMany"], rolling: .replace),
         Volume(source: nfs, modes: ["ReadWriteOnce"], isReadOnly: true, rolling: .fence),
+        Volume(source: nfs, isReadOnly: true, rolling: .replace),
     ]
 
     private func running(
@@ -108,7 +111,8 @@ import Testing
         let expected: FailoverPolicy =
             switch owner {
             case .rolling: volume.rolling
-            case .recreate, .statefulSet: volume.rolling == .wait ? .wait : .fence
+            case .recreate, .statefulSet:
+                volume.rolling == .wait || volume.holdsOneWriter ? .wait : .fence
             case .job, .daemonSet, .bare: .wait
             }
         #expect(try policy(in: running(owner, volume)) == expected)

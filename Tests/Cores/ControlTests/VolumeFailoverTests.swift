@@ -137,6 +137,20 @@ import Testing
         #expect(next != home && cluster.attachedNodes == [next])
     }
 
+    @Test(arguments: [true, false], [true, false])
+    mutating func `a StatefulSet Pod that writes to a shared or inline volume needs the statement`(
+        isInline: Bool, revokesAccess: Bool
+    ) throws {
+        cluster = .withDriver(mode: "ReadWriteMany", revokesAccess: revokesAccess)
+        let inline: JSON = [["name": "v", "csi": ["driver": .string(ControlHarness.driver)]]]
+        let containers: JSON = [["name": "c", "volumeMounts": [["name": "v"]]]]
+        try start(
+            .statefulSets, spec: isInline ? ["volumes": inline, "containers": containers] : [:])
+        cluster.fail(home)
+        cluster.run(for: .minutes(1))
+        #expect((cluster.pods().map(\.nodeName) == [home]) == !revokesAccess)
+    }
+
     @Test mutating func `the built-in driver needs no statement`() throws {
         cluster = .cluster()
         let source: JSON = ["driver": "rbd.podmesh.io", "volumeHandle": "data"]

@@ -7,7 +7,7 @@ package import Objects
 /// Invariants:
 /// 1. Only a Pod that may run twice has the policy `replace`, whatever its annotation says.
 /// 2. A Pod with a ``Mobility`` may never run twice: its node does not forget to fence it.
-/// 3. A Pod waits, and is not fenced, if its node could write to an exclusive volume afterwards.
+/// 3. A Pod that may not run twice waits, unfenced, if its node could write to a volume afterwards.
 package struct FailoverClass {
     /// What the Pod's owner, volumes and annotation allow; see also ``obstacle(in:)``.
     package let policy: FailoverPolicy
@@ -56,19 +56,26 @@ package struct FailoverClass {
         } else {
             tie = Self.localData(of: pod, claims, in: state)
         }
-        lateWrites =
-            exclusiveVolumes.first { !state.losesAccess(to: $0, node: pod.nodeName) }
-            .map { .driver($0.source.driver) }
-            ?? (override == nil ? Self.nfsWrites(of: pod, exclusive, in: state) : nil)
+        lateWrites = mayRunTwice ? nil : Self.lateWrites(of: pod, claims, in: state)
         policy = tie != nil || lateWrites != nil ? .wait : mayRunTwice ? .replace : .fence
     }
 
-    private static func nfsWrites(
-        of pod: PodRecord, _ exclusive: [ClaimRecord], in state: ClusterState
+    private static func lateWrites(
+        of pod: PodRecord, _ claims: [ClaimRecord], in state: ClusterState
     ) -> FailoverObstacle? {
-        exclusive.first { claim in
-            !claim.isOnlyRead(by: pod) && state.volume(of: claim)?.record.spec["nfs"] != nil
-        }.map { .nfs(claim: $0.key.name) }
+        let written: [ClaimRecord] = claims.filter {
+            !$0.isOnlyRead(by: pod) && $0.accessModes != ["ReadOnlyMany"]
+        }
+        // A node mounts an exclusive volume for writing even if its Pod only reads.
+        let driver: String? =
+            (written + claims.filter { $0.isExclusive(to: pod) }).compactMap(state.csiVolume(of:))
+            .first { !state.losesAccess(to: $0, node: pod.nodeName) }?.source.driver
+            ?? pod.failover.writtenInlineDrivers.first { !state.revokesAccess(driver: $0) }
+        if let driver { return .driver(driver) }
+        let usesNFS: Bool =
+            pod.failover.writesInlineNFS
+            || written.contains { state.volume(of: $0)?.record.spec["nfs"] != nil }
+        return usesNFS && pod.failover.override == nil ? .nfs : nil
     }
 
     private static func localData(

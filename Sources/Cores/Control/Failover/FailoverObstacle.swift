@@ -37,16 +37,15 @@ package struct FailoverObstacle: Sendable, Equatable {
     static func driver(_ name: String) -> Self {
         Self(
             .data, "its node could still write to its volume of the CSI driver \(name)",
-            fix: "\(sharedStorage), or set fencing.watchdogDevice on the node; or, if the driver "
-                + "cuts off a node that does not respond, run: kubectl annotate csidriver \(name) "
+            fix: "\(sharedStorage), or for a ReadWriteOnce volume set fencing.watchdogDevice on "
+                + "the node; or, if the driver cuts off a node that does not respond, run: "
+                + "kubectl annotate csidriver \(name) "
                 + "\(CSIDriver.revokesAccessAnnotation)=true")
     }
 
-    static func nfs(claim: String) -> Self {
-        Self(
-            .data, "its node could still write to the NFS volume of PVC \(claim)",
-            fix: "\(sharedStorage); if late writes do its files no harm, \(optIn)")
-    }
+    static let nfs: Self = Self(
+        .data, "its node could still write to its NFS volume",
+        fix: "\(sharedStorage); if late writes do its files no harm, \(optIn)")
 
     static func writer(_ pod: String) -> Self {
         Self(
