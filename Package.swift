@@ -86,7 +86,7 @@ func layer(_ name: String, _ targets: [Target]) -> [Target] {
 
 /// They decide, and do no I/O.
 let cores: [Target] = [
-    .systemLibrary(name: "CSodium", pkgConfig: "libsodium"),
+    .systemLibrary(name: "CSodium"),
     .systemLibrary(name: "CZlib"),
     library("Base", uses: []),
     library("JSON", uses: ["Base"]),
