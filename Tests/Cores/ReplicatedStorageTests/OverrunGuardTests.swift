@@ -57,7 +57,7 @@ import Testing
             for case .perform(let ticket, let action) in out.take() {
                 var response = StorageResponse.done
                 if action == .inspectNode { response = .node(local) }
-                if case .inspectShared = action {
+                if case .inspectShared(let bytes) = action, usedMiB > 0 || bytes < 0 {
                     let usage = SharedUsage(root: root, strays: strays(second), sessions: [2: "n2"])
                     response = .shared(osd, usage)
                 }
@@ -123,6 +123,13 @@ import Testing
                 == true)
         namedMiB = 90
         #expect(actions { _ in [] }.contains("lift"))
+        // Its mount gets the right back although the storage no longer grows.
+        view.cluster?.overrun = []
+        usedMiB = 0
+        view.objects.attachments[1].metadata.json["annotations"] = [
+            "podmesh.io/ceph-clients": "n2", "podmesh.io/ceph-user": "client.cephfs-a.0.overrun",
+        ]
+        #expect(actions { _ in [] } == ["detach n2"])
     }
 
     @Test func `a volume is mounted through ceph-fuse only if its PVC says so`() {

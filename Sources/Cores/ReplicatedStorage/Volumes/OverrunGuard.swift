@@ -56,7 +56,11 @@ struct OverrunGuard: Sendable {
     {
         guard due <= now, let cluster = view.cluster, local.running.contains(.metadataServer)
         else { return nil }
-        let isWatching: Bool = !overSince.isEmpty || !cluster.overrun.isEmpty
+        let isWatching: Bool =
+            !overSince.isEmpty || !cluster.overrun.isEmpty
+            || view.objects.attachments.contains {
+                AttachmentPlanner.user(of: $0)?.isOverrun == true
+            }
         due = now + Self.period
         return StorageTask(
             .overruns,
