@@ -201,6 +201,8 @@ private struct Pruner {
     }
 
     private mutating func pruneMetadata(_ metadata: JSON) -> JSON {
+        // Go reads null into an empty ObjectMeta.
+        guard !metadata.isNull else { return keepsZeros ? metadata : [:] }
         let report = MetaV1.objectMeta.check(metadata)
         if let error = report.typeError { typeError = typeError ?? error }
         let place = path.dotted

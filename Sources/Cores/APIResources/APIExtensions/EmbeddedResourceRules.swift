@@ -33,6 +33,8 @@ enum EmbeddedResourceRules {
             for name in ["name", "namespace"] where metadata.text(name).isEmpty {
                 metadata[name] = "any"
             }
+            // These are no names, but names may begin with them.
+            if [".", ".."].contains(metadata.text("generateName")) { metadata["generateName"] = "" }
             anyKind.validateMetadata(metadata, &v)
         }
         return v.errors

@@ -9,6 +9,12 @@ import Testing
         arguments: [
             (["apiVersion": "v1", "kind": "Pod", "metadata": ["labels": ["a": "b"]]], nil),
             (["apiVersion": "v1", "kind": "Pod", "metadata": ["name": "Any name"]], nil),
+            (["apiVersion": "v1", "kind": "Pod", "metadata": .null], nil),
+            (["apiVersion": "v1", "kind": "Pod", "metadata": ["generateName": "."]], nil),
+            (
+                ["apiVersion": "v1", "kind": "Pod", "metadata": ["generateName": "a/"]],
+                "metadata.generateName"
+            ),
             (["apiVersion": "v1"], "kind: Required value"),
             (["kind": "Pod"], "apiVersion: Required value"),
             (["apiVersion": "v1", "kind": ""], "kind: Invalid value"),
