@@ -194,8 +194,11 @@ let tools: [Target] = [
     library("Fuzz", uses: ["DaemonProcess", "NIOEmbedded", "Simulator"]),
     .executableTarget(
         name: "podmesh",
-        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData", "Dashboard", "NodeSetup"]
-            .map(dependency),
+        dependencies: ["ArgumentParser", "CEmptyICUData", "Dashboard", "NodeSetup"].map(dependency),
+        swiftSettings: settings + [unoptimized], linkerSettings: selfContained + stripped),
+    .executableTarget(
+        name: "podmesh-tools",
+        dependencies: ["ArgumentParser", "Bench", "CEmptyICUData"].map(dependency),
         swiftSettings: settings + [unoptimized], linkerSettings: selfContained + stripped),
     .executableTarget(
         name: "podmesh-fuzz", dependencies: ["ArgumentParser", "Fuzz"].map(dependency),

@@ -80,8 +80,15 @@ import Testing
         (
             "podmesh",
             shells + [
-                "Base", "JSON", "Daemon", "Simulator", "Bench", "Foundation", "ArgumentParser",
+                "Base", "JSON", "Daemon", "Identity", "Foundation", "ArgumentParser",
                 "ReplicatedStorage", "BackupPlan", "Objects",
+            ]
+        ),
+        (
+            "podmesh-tools",
+            [
+                "Base", "JSON", "HostSystem", "YAML", "Simulator", "Bench", "Foundation",
+                "ArgumentParser",
             ]
         ),
     ]
@@ -112,7 +119,7 @@ import Testing
     @Test func `the package declares no more than the table`() throws {
         let package = try #require(Repository.file("Package.swift"))
         let rooms = package.text.matches(of: /library\(\s*"(\w+)",\s*uses: \[([^\]]*)\]/)
-        #expect(rooms.count == Self.allowed.count - 2, "all rooms but the executables")
+        #expect(rooms.count == Self.allowed.count - 3, "all rooms but the executables")
         for room in rooms {
             let name = String(room.1)
             let declared = room.2.matches(of: /"(\w+)"/).map { String($0.1) }

@@ -13,6 +13,15 @@ package enum SystemCommand {
         "\(directory)/\(access("\(directory)/gnutimeout", X_OK) == 0 ? "gnutimeout" : "timeout")"
     }
 
+    /// Executes the program that the first word names.
+    package static func replaceProcess(with words: [String]) throws(ShellError) -> Never {
+        // The runtime of this process has blocked signals on this thread.
+        var none: sigset_t = sigset_t()
+        sigprocmask(SIG_SETMASK, &none, nil)
+        execvp(words[0], words.map { strdup($0) } + [nil])
+        throw .system("run \(words[0])")
+    }
+
     /// The output on success; otherwise an error with what the program wrote to its standard error.
     ///
     /// - Parameter limit: a program that takes longer is ended, with those that it has started.

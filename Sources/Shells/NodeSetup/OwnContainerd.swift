@@ -16,12 +16,8 @@ package enum OwnContainerd {
         for (name, text) in files {
             try writePrivately(text, to: "\(ContainerdConfiguration.directory)/\(name)")
         }
-        let words: [String] = ["containerd", "--config", ContainerdConfiguration.path]
-        // The runtime of this process has blocked signals on this thread.
-        var none: sigset_t = sigset_t()
-        sigprocmask(SIG_SETMASK, &none, nil)
-        execvp("containerd", words.map { strdup($0) } + [nil])
-        throw ShellError.system("run containerd")
+        try SystemCommand.replaceProcess(
+            with: ["containerd", "--config", ContainerdConfiguration.path])
     }
 
     /// Contents by their paths below ``ContainerdConfiguration/directory``.

@@ -59,7 +59,7 @@ package struct BenchNetwork: Sendable {
     package func load(_ settings: LoadSettings, in folder: String) throws -> LoadResult {
         let path = "\(folder)/load.json"
         try JSONEncoder().encode(settings).write(to: URL(fileURLWithPath: path))
-        let program = try ChildProcess.ownProgram()
+        let program = ChildProcess.podmesh
         let command = command(namespaces.count - 1, program, ["bench", "load", path])
         let text = try ChildProcess.run(command.program, command.arguments)
         return try JSONDecoder().decode(LoadResult.self, from: Data(text.utf8))

@@ -1,6 +1,7 @@
 import Base
 import Foundation
 import Glibc
+import HostSystem
 
 /// A program that a bench started. It ends when the value is stopped, when the bench ends, and
 /// when the user interrupts it.
@@ -37,10 +38,8 @@ package final class ChildProcess: Sendable {
         Cleanup.remove(.process(identifier))
     }
 
-    /// The program that runs now; it is what a bench measures, and what puts others under load.
-    static func ownProgram() throws -> String {
-        try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-    }
+    /// What a bench measures, and what puts others under load.
+    static let podmesh: String = "\(Installation.programDirectory)/podmesh"
 
     /// Resident bytes of the program now; nil when it is gone.
     package var residentBytes: Int? { Self.residentBytes(of: "\(identifier)") }

@@ -24,7 +24,7 @@ struct KubernetesServers: RaftServers {
         let (own, address) = ("\(folder)/\(machine)", BenchNetwork.address(machine))
         let kubeconfig = "\(own)/kubeconfig"
         let command = network.command(
-            machine, try ChildProcess.ownProgram(),
+            machine, ChildProcess.podmesh,
             ["init", "--config", "\(own)/config.yaml", "--kubeconfig", kubeconfig])
         try ChildProcess.run(command.program, command.arguments)
         identity = try ClientIdentity(kubeconfig: kubeconfig, dataDirectory: "\(own)/data")

@@ -21,7 +21,7 @@ struct MeshAgentsBench {
     init(isQuick: Bool, mayInstallPeers: Bool) throws {
         self.isQuick = isQuick
         serf = try PeerProgram.serf.locate(mayInstall: mayInstallPeers)
-        podmesh = try ChildProcess.ownProgram()
+        podmesh = ChildProcess.podmesh
         secret = (0..<32).map { _ in UInt8.random(in: 0...255) }
             .map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
     }

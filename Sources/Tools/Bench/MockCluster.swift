@@ -50,7 +50,7 @@ final class MockCluster {
         let arguments: [String] = [
             "token", "create", "--worker", "--config", "\(directory)/0/config.yaml",
         ]
-        let command: String = try ChildProcess.run(try ChildProcess.ownProgram(), arguments)
+        let command: String = try ChildProcess.run(ChildProcess.podmesh, arguments)
         token = String(command.split(whereSeparator: \.isWhitespace).last ?? "")
     }
 
@@ -63,7 +63,7 @@ final class MockCluster {
         // Its first 250 addresses are in the node's Pod CIDR, as a worker's must be.
         runtimes.append(
             try await PretendRuntimeServer(at: "\(own)/runtime.sock", firstNumber: number * 250))
-        let program: String = try ChildProcess.ownProgram()
+        let program: String = ChildProcess.podmesh
         func command(_ arguments: [String]) -> (program: String, arguments: [String]) {
             network.command(
                 number, "unshare",

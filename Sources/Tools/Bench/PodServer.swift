@@ -13,7 +13,7 @@ struct PodServer: Sendable {
         let endpoint = runtime ?? machine.containerRuntime.endpoint
         try Self.configuration(machine, folder, endpoint).write(
             toFile: path, atomically: true, encoding: .utf8)
-        let program = try ChildProcess.ownProgram()
+        let program = ChildProcess.podmesh
         try ChildProcess.run(
             program, ["init", "--config", path, "--kubeconfig", "\(folder)/kubeconfig"])
         process = try ChildProcess(

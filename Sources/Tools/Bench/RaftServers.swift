@@ -35,7 +35,7 @@ struct PodmeshServers: RaftServers {
     ) async throws {
         self.folder = folder
         self.founder = founder
-        let (program, machines) = (try ChildProcess.ownProgram(), founder..<founder + count)
+        let (program, machines) = (ChildProcess.podmesh, founder..<founder + count)
         for number in machines { try Self.configure(number, voters: count, folder) }
         let config = { "\(folder)/\($0 as Int)/config.yaml" }
         func run(_ number: Int, _ arguments: [String]) throws -> String {

@@ -93,7 +93,7 @@ package struct SchedulerBench: Sendable {
         let path: String = "\(folder)/load.json"
         try JSONEncoder().encode(load).write(to: URL(fileURLWithPath: path))
         let command = network.command(
-            1, try ChildProcess.ownProgram(), ["bench", "scheduler", "--client", path])
+            1, ChildProcess.podmesh, ["bench", "scheduler", "--client", path])
         let text: String = try ChildProcess.run(command.program, command.arguments)
         return try JSONDecoder().decode(SchedulingLoad.Result.self, from: Data(text.utf8))
     }

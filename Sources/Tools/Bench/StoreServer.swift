@@ -23,7 +23,7 @@ final class StoreServer {
     init(in folder: String, holding documents: StoreDocuments) async throws {
         self.folder = folder
         self.documents = documents
-        program = try ChildProcess.ownProgram()
+        program = ChildProcess.podmesh
         let config = "\(folder)/config.yaml"
         try Self.configuration(folder).write(toFile: config, atomically: true, encoding: .utf8)
         _ = try ChildProcess.run(

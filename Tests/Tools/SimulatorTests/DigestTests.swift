@@ -19,7 +19,7 @@ import Testing
     private static func runInProcess(_ task: SimulationTask) throws -> SimulationResult {
         let process = Process()
         let tests = URL(fileURLWithPath: CommandLine.arguments[0]).resolvingSymlinksInPath()
-        process.executableURL = tests.deletingLastPathComponent().appending(path: "podmesh")
+        process.executableURL = tests.deletingLastPathComponent().appending(path: "podmesh-tools")
         process.arguments = ["simulate", "--worker"]
         let (input, output) = (Pipe(), Pipe())
         process.standardInput = input

@@ -102,7 +102,7 @@ build_program() { build "$1" build --product "$1"; }
 # whole targets.
 build_tests() {
     wanted=$test_program
-    for target in ${PODMESH_TEST_TARGET:-podmesh podmesh-fuzz}; do
+    for target in ${PODMESH_TEST_TARGET:-podmesh podmesh-tools podmesh-fuzz}; do
         case $target in podmesh*) wanted="$wanted $target" ;; esac
     done
     # `swift build --build-tests` would compile every library again, for @testable imports.

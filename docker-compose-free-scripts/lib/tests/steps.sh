@@ -16,6 +16,7 @@ filtered_targets() {
             [ -n "$(find "$root/Tests" -maxdepth 2 -name "$target")" ] || return 0
             found="$found $target"
             [ "$target" != JourneyTests ] || found="$found podmesh"
+            case $2 in JourneyTests | *Mesh* | *SimulatorTests*) found="$found podmesh-tools" ;; esac
         fi
         shift
     done

@@ -1,4 +1,3 @@
-import ArgumentParser
 import Foundation
 import JSON
 import YAML
@@ -7,18 +6,20 @@ import YAML
 enum Manifests {
     static func read(_ path: String) throws -> [JSON] {
         guard let bytes = FileManager.default.contents(atPath: path) else {
-            throw CleanExit.failure("\(path) cannot be read")
+            throw CommandFailure(description: "\(path) cannot be read")
         }
         let manifests: [ManifestReader.Manifest]
         do {
             manifests = try ManifestReader.manifests(in: Array(bytes))
         } catch {
-            throw CleanExit.failure(error.description(in: path))
+            throw CommandFailure(description: error.description(in: path))
         }
-        guard !manifests.isEmpty else { throw CleanExit.failure("\(path) holds no objects") }
+        guard !manifests.isEmpty else {
+            throw CommandFailure(description: "\(path) holds no objects")
+        }
         for manifest in manifests {
             for field in ["apiVersion", "kind"] where manifest.object[field]?.string ?? "" == "" {
-                throw CleanExit.failure("\(path):\(manifest.line): \(field) is not set")
+                throw CommandFailure(description: "\(path):\(manifest.line): \(field) is not set")
             }
         }
         return manifests.map(\.object)
