@@ -108,7 +108,15 @@ let cores: [Target] = [
     library("ReplicatedStorage", uses: ["StoreViews"], with: [unoptimized]),
     library("BackupPlan", uses: ["ReplicatedStorage"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
-    library("Daemon", uses: ["APIServer", "Control", "Kubelet", "Raft", "Services", "StoreViews"]),
+    library("PodRoutes", uses: ["Objects"]),
+    library("Identity", uses: ["Gossip", "Objects", "Store"]),
+    library("Wire", uses: ["Raft", "Store"]),
+    library(
+        "Daemon",
+        uses: [
+            "APIServer", "Control", "Identity", "Kubelet", "PodRoutes", "Services", "StoreViews",
+            "Wire",
+        ]),
 
     tests("Base", uses: ["Base"]),
     tests("JSON", uses: ["Base", "JSON"]),
@@ -124,7 +132,7 @@ let cores: [Target] = [
     tests("APIServer", uses: ["APIServer"], exclude: ["Fixtures"]),
     tests("Control", uses: ["Control"]),
     tests("Kubelet", uses: ["Kubelet"]),
-    tests("ReplicatedStorage", uses: ["ReplicatedStorage"]),
+    tests("ReplicatedStorage", uses: ["ReplicatedStorage"], exclude: ["Fixtures"]),
     tests("BackupPlan", uses: ["BackupPlan"]),
     tests("Services", uses: ["Services"]),
     tests("Daemon", uses: ["AddOns", "Daemon"]),
@@ -147,20 +155,21 @@ let shells: [Target] = [
             "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostFacts", "OutboundHTTP",
             "SwiftProtobuf",
         ], exclude: ["Protocol"]),
-    library("PKI", uses: ["Crypto", "Daemon", "Disk", "NIOSSL", "X509"]),
-    library("NodeMetrics", uses: ["Daemon", "HostFacts"]),
+    library("PKI", uses: ["APIServer", "Crypto", "Disk", "Identity", "NIOSSL", "X509"]),
+    library("NodeMetrics", uses: ["APIServer", "HostFacts"]),
     library(
         "HTTP",
         uses: [
             "CZlib", "NIOHTTP2", "NIOTLS", "NIOWebSocket", "NodeMetrics", "OutboundHTTP", "PKI",
         ]),
-    library("PeerTransport", uses: ["HTTP", "LogCompression"]),
-    library("HostNetwork", uses: ["HTTP", "NodeConfiguration"]),
+    library("PeerTransport", uses: ["HTTP", "LogCompression", "Wire"]),
+    library("HostNetwork", uses: ["HTTP", "NodeConfiguration", "PodRoutes", "Services"]),
     library("ClusterSetup", uses: ["NodeConfiguration", "PKI", "ReplicatedStorage"]),
     library(
         "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork"], with: [unoptimized]),
     library("Backups", uses: ["BackupPlan", "Ceph"], with: [unoptimized]),
-    library("DaemonProcess", uses: ["AddOns", "Backups", "CMalloc", "PeerTransport", "YAML"]),
+    library(
+        "DaemonProcess", uses: ["AddOns", "Backups", "CMalloc", "Daemon", "PeerTransport", "YAML"]),
     library("ClusterAdmin", uses: ["DaemonProcess"], with: [unoptimized]),
     library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
     library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),

@@ -9,7 +9,7 @@ import Testing
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
-            "BackupPlan", "StoreViews",
+            "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire",
         ]
 
     private static let shells = [
@@ -30,9 +30,15 @@ import Testing
     ]
 
     private static let allowed: [String: [String]] = allowedInCores.merging(
-        shells.enumerated().map { ($1, cores + ["Daemon"] + libraries + shells[..<$0]) }
+        shells.enumerated().map { ($1, cores(usedBy: $1) + libraries + shells[..<$0]) }
             + allowedInPrograms
     ) { $1 }
+
+    /// An edit in the daemon or its controllers rebuilds only the shells that run them.
+    private static func cores(usedBy shell: String) -> [String] {
+        ["DaemonProcess", "ClusterAdmin", "NodeSetup"].contains(shell)
+            ? cores + ["Daemon"] : cores.filter { !["Control", "AddOns"].contains($0) }
+    }
 
     private static let allowedInCores: [String: [String]] = [
         "Base": [],
@@ -56,6 +62,9 @@ import Testing
         "ReplicatedStorage": objects + ["Store", "StoreViews"],
         "BackupPlan": objects + ["Store", "StoreViews", "ReplicatedStorage"],
         "Services": ["Base", "Gossip"],
+        "PodRoutes": objects,
+        "Identity": objects + ["Gossip", "Store"],
+        "Wire": ["Base", "Raft", "Store"],
         "Daemon": cores,
         "Simulator": cores + ["Daemon"],
     ]

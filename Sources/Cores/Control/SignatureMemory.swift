@@ -1,5 +1,6 @@
 import Base
 package import JSON
+package import Objects
 
 /// What only the keys of the cluster's authority can make.
 package enum SigningRequest: Sendable, Equatable {
@@ -7,13 +8,6 @@ package enum SigningRequest: Sendable, Equatable {
     case certificate(JSON)
     /// A token with these claims.
     case token(claims: JSON)
-}
-
-/// Why something is not signed, and never will be.
-package struct SigningRefusal: Error, Sendable, Equatable {
-    package var message: String
-
-    package init(_ message: String) { self.message = message }
 }
 
 /// A certificate in PEM, or a token.

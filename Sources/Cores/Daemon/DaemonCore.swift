@@ -1,6 +1,7 @@
 package import APIServer
 package import Base
 package import Gossip
+package import Identity
 package import Raft
 package import Store
 package import StoreViews

@@ -3,11 +3,14 @@ package import APIServer
 package import Base
 package import Control
 package import Gossip
+package import Identity
 package import Kubelet
 package import Objects
+package import PodRoutes
 package import Raft
 package import Services
 package import Store
+package import Wire
 
 /// What the shell must do for one machine, in order. What is large and rare stands in a box, as in
 /// ``DaemonInput``.
@@ -150,32 +153,6 @@ package enum MetricsPage: String, Sendable {
     case resources = "/metrics/resource"
     case containers = "/metrics/cadvisor"
     case probes = "/metrics/probes"
-}
-
-/// Pods of that range are reached through that machine.
-package struct PodRoute: Hashable, Sendable {
-    package static let tunnelPort: Int = 4789
-
-    package var podCIDR: String
-    package var gateway: String
-    /// Whether a router stands between, which knows nothing of Pods.
-    package var isTunnelled: Bool
-    /// Set when both machines encrypt; that takes the place of the tunnel.
-    package var wireGuard: WireGuardEndpoint?
-    /// The other node takes part in what ``PathMonitor`` does.
-    package var isProbed: Bool = false
-    /// The tunnel is set up beside the direct route, and carries only probes.
-    package var triesTunnel: Bool = false
-
-    package init(
-        podCIDR: String, gateway: String, isTunnelled: Bool = false,
-        wireGuard: WireGuardEndpoint? = nil
-    ) {
-        self.wireGuard = wireGuard
-        self.podCIDR = podCIDR
-        self.gateway = gateway
-        self.isTunnelled = isTunnelled
-    }
 }
 
 /// Where a request goes that is not answered here: to a container, another machine or an address.

@@ -3,10 +3,12 @@ package import APIServer
 package import Base
 package import Control
 package import Gossip
+package import Identity
 package import Kubelet
 package import Raft
 package import Services
 package import Store
+package import Wire
 
 /// What happened to one machine. Its size is that of its largest case that is not `indirect`, and
 /// inputs are moved often, so a whole Store lies elsewhere.

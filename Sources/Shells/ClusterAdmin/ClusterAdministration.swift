@@ -1,9 +1,9 @@
 import Base
 import ClusterSetup
-import Daemon
 import DaemonProcess
 import Foundation
 package import HostSystem
+import Identity
 package import JSON
 package import NodeConfiguration
 package import Objects

@@ -1,9 +1,9 @@
 package import Base
-package import Daemon
 import Disk
 import Foundation
 import Gossip
 package import HostSystem
+package import Identity
 import JSON
 package import NodeConfiguration
 import Objects

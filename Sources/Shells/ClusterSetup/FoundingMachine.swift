@@ -1,8 +1,8 @@
 package import Base
-package import Daemon
 package import Disk
 package import Gossip
 package import HostSystem
+package import Identity
 package import NodeConfiguration
 package import PKI
 

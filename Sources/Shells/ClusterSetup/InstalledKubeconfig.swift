@@ -1,6 +1,6 @@
 package import Base
-import Daemon
 import Foundation
+import Identity
 package import NodeConfiguration
 import PKI
 import SwiftASN1

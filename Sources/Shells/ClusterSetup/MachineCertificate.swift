@@ -1,7 +1,7 @@
 package import Base
-package import Daemon
 package import Gossip
 package import HostSystem
+package import Identity
 package import NodeConfiguration
 package import PKI
 

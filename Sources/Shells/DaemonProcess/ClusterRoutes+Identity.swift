@@ -5,6 +5,7 @@ import Disk
 import Foundation
 import Gossip
 import HostSystem
+import Identity
 import JSON
 import Logging
 import NodeConfiguration

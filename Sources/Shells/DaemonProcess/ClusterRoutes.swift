@@ -7,6 +7,7 @@ import Foundation
 import Gossip
 import HTTP
 import HostSystem
+import Identity
 import JSON
 import Logging
 import NIOConcurrencyHelpers

@@ -11,6 +11,7 @@ import Gossip
 import HTTP
 import HostNetwork
 package import HostSystem
+import Identity
 import Kubelet
 import Logging
 import NIOConcurrencyHelpers

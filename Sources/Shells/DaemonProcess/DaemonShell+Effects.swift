@@ -19,6 +19,7 @@ import NIOPosix
 import NodeMetrics
 import Objects
 import PeerTransport
+import PodRoutes
 import Raft
 import Services
 import Store

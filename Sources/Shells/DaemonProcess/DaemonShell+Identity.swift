@@ -6,6 +6,7 @@ import Dispatch
 import Gossip
 import HTTP
 import HostSystem
+import Identity
 import Logging
 import NIOCore
 import NodeConfiguration

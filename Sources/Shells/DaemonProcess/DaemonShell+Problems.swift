@@ -5,6 +5,7 @@ import Daemon
 import Gossip
 import HostNetwork
 import HostSystem
+import Identity
 import Kubelet
 import NIOConcurrencyHelpers
 import NodeConfiguration

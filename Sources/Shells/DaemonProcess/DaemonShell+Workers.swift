@@ -6,6 +6,7 @@ import Disk
 import Gossip
 import HTTP
 import HostSystem
+import Identity
 import Kubelet
 import Logging
 import NIOCore

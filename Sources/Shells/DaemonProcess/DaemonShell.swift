@@ -9,6 +9,7 @@ import Gossip
 import HTTP
 import HostNetwork
 import HostSystem
+import Identity
 import Kubelet
 import Logging
 import NIOConcurrencyHelpers
@@ -22,6 +23,7 @@ import PeerTransport
 import Raft
 import Services
 import Store
+import Wire
 
 /// Runs one machine's ``DaemonCore``: what happens goes in as inputs, what the core wants comes
 /// out as effects and is performed. It decides nothing.

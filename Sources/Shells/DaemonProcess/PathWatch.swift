@@ -9,6 +9,7 @@ import Kubelet
 import Logging
 import NodeConfiguration
 import Objects
+import PodRoutes
 
 /// Runs the daemon's ``PathMonitor``: it sends the probes, writes the annotation and reports.
 struct PathWatch: Sendable {

@@ -4,6 +4,7 @@ import Dispatch
 import Foundation
 package import Gossip
 import HostSystem
+import Identity
 import NIOConcurrencyHelpers
 package import PKI
 

@@ -1,8 +1,6 @@
 import APIResources
 import APIServer
 import Base
-package import Control
-package import Daemon
 import NIOCore
 import NIOHTTP1
 import Objects

@@ -1,4 +1,4 @@
-import Daemon
+import APIServer
 import NIOConcurrencyHelpers
 package import NIOCore
 

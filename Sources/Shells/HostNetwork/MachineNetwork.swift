@@ -1,4 +1,3 @@
-package import Daemon
 import Dispatch
 import Foundation
 package import HostSystem
@@ -7,6 +6,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 package import NodeConfiguration
 package import Objects
+package import PodRoutes
 package import Services
 
 /// Gives the kernel the routes and rules that the core decided on, one change after the other on

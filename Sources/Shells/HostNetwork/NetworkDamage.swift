@@ -1,5 +1,5 @@
 import Base
-import Daemon
+import PodRoutes
 import Services
 
 /// What another program may have taken from the kernel.

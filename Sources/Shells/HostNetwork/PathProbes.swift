@@ -1,6 +1,6 @@
 import Base
-package import Daemon
 import HostSystem
+package import PodRoutes
 
 extension PathMonitor.Probe {
     /// Sends them as ICMP echo requests (RFC 792), and returns those that are echoed in 1 s.

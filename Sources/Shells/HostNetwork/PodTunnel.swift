@@ -1,6 +1,6 @@
 import Base
-package import Daemon
 import PKI
+package import PodRoutes
 
 /// Takes packets to the Pods of machines that stand behind routers, which know nothing of Pods.
 ///

@@ -1,7 +1,7 @@
 import Base
-package import Daemon
 import Foundation
 import HostSystem
+package import PodRoutes
 
 /// The kernel's routes to the Pods of other machines, with the tunnel that some of them need.
 struct RouteTable {

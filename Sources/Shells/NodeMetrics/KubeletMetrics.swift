@@ -1,5 +1,4 @@
 import Base
-package import Daemon
 import JSON
 package import Kubelet
 package import Objects
@@ -221,14 +220,5 @@ package struct KubeletMetrics {
             "[BETA] Cumulative number of a liveness, readiness or startup probe for a container by "
                 + "result.", samples)
         return text.text
-    }
-}
-
-extension KubeletMetrics {
-    package init(_ core: DaemonCore) {
-        self.init(
-            node: core.configuration.name.text, statistics: core.machineStatistics,
-            pods: core.ownPods.map(Pod.init), cgroups: core.podCgroups, counts: core.probeCounts,
-            terminations: core.terminations)
     }
 }

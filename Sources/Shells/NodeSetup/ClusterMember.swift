@@ -1,9 +1,9 @@
 import Base
 import ClusterSetup
-import Daemon
 import DaemonProcess
 import HTTP
 import HostSystem
+import Identity
 import JSON
 import NIOHTTP1
 import NodeConfiguration

@@ -1,8 +1,8 @@
 import Base
 import ClusterSetup
-import Daemon
 import Foundation
 import HostSystem
+import Identity
 import JSON
 import NIOCore
 import NodeConfiguration

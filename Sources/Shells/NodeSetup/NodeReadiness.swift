@@ -1,8 +1,8 @@
 import Base
 import ClusterSetup
-import Daemon
 import DaemonProcess
 import HostSystem
+import Identity
 import JSON
 import NodeConfiguration
 import Objects

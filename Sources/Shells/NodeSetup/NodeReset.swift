@@ -3,12 +3,12 @@ import Base
 import Ceph
 import ClusterSetup
 import ContainerRuntime
-import Daemon
 import DaemonProcess
 import Disk
 import Foundation
 import HostNetwork
 import HostSystem
+import Identity
 import Kubelet
 package import NodeConfiguration
 import Objects

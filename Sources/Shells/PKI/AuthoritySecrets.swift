@@ -1,8 +1,8 @@
 package import Base
-package import Daemon
 import Foundation
 package import Gossip
 package import HostSystem
+package import Identity
 
 /// The private keys of one authority. They live in the Store, each in a vault that only the
 /// machines of the cluster can open, so that every machine can admit newcomers after the first

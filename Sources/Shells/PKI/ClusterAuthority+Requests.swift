@@ -1,5 +1,4 @@
 package import Base
-package import Control
 import Foundation
 package import JSON
 import Objects

@@ -1,8 +1,8 @@
 package import Base
 import Crypto
-import Daemon
 import Foundation
 package import HostSystem
+import Identity
 import SwiftASN1
 import X509
 

@@ -1,7 +1,7 @@
 package import Base
-import Daemon
 import Foundation
 package import HostSystem
+import Identity
 package import JSON
 package import Objects
 package import Store
@@ -63,7 +63,7 @@ package struct JoinToken: Codable, Sendable, Equatable, CustomStringConvertible 
 
 extension JoinToken {
     /// Where the Store keeps the token.
-    package var key: Key { ServerCore.key(ofToken: id) }
+    package var key: Key { TokenSecret.key(ofToken: id) }
 
     /// The token as a document of the Store, for a cluster that has no API yet.
     package func storedDocument(expiry: WallTime, at now: WallTime) -> JSON {
@@ -92,7 +92,7 @@ extension JoinToken {
             ],
         ]
         guard let worker else { return secret }
-        secret["type"] = .string(ServerCore.workerTokenType)
+        secret["type"] = .string(TokenSecret.workerType)
         secret[path: ["data", "node"]] = encoded(worker.json.text)
         return secret
     }

@@ -1,6 +1,6 @@
 package import Base
-package import Daemon
 package import NIOCore
+package import Wire
 
 /// The calls to the Store that came over links and wait for their answers, and the answers of
 /// this turn of the loop. Confined to the daemon's event loop.

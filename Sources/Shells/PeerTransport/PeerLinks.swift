@@ -1,5 +1,4 @@
 package import Base
-package import Daemon
 import Glibc
 package import Gossip
 package import HTTP
@@ -10,6 +9,7 @@ import NIOSSL
 import NIOTLS
 import PKI
 package import Raft
+package import Wire
 
 /// Carries the frames of the replicated log and of the mesh's exchange between machines over
 /// mutually authenticated TLS 1.3: an outgoing connection per peer for each ``PeerFrame/Kind``, and

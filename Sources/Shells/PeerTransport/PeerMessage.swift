@@ -1,7 +1,7 @@
 package import Base
-import Daemon
 import LogCompression
 package import Raft
+import Wire
 
 /// What a frame from another node holds.
 package enum PeerMessage: Sendable {

@@ -1,5 +1,6 @@
 import Base
 import Daemon
+import Identity
 import Testing
 
 @Suite struct ConnectionTrustTests {

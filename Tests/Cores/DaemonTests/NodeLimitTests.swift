@@ -3,6 +3,7 @@ import Base
 import Control
 import Daemon
 import Gossip
+import Identity
 import JSON
 import Objects
 import Raft
@@ -85,7 +86,7 @@ import Testing
             serial: 1, authority: "1", issuedAt: wall, expiry: wall + .minutes(60))
         let record = MachineRecord(name: try name(2), certified: certified, vaultKey: [1])
         machine.give(.bootstrap([.put(MachineRecord.key(of: record.name), record.document.bytes)]))
-        let token = Precondition.absent(ServerCore.key(ofToken: "none"))
+        let token = Precondition.absent(TokenSecret.key(ofToken: "none"))
         machine.give(
             .identity(
                 Ticket(1), .admit(try name(3), certified, vaultKey: [1], boxes: [:], token: token)))

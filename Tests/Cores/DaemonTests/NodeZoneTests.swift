@@ -1,6 +1,7 @@
 import APIServer
 import Base
 import Daemon
+import PodRoutes
 import Services
 import Testing
 

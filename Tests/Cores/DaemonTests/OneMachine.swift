@@ -4,9 +4,11 @@ import Base
 import Control
 import Daemon
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects
+import PodRoutes
 import Raft
 import Services
 import Store

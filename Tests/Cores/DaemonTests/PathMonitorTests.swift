@@ -3,6 +3,7 @@ import Base
 import Daemon
 import JSON
 import Objects
+import PodRoutes
 import Testing
 
 @Suite struct PathMonitorTests {

@@ -1,4 +1,5 @@
 import Daemon
+import Identity
 import Testing
 
 @Suite struct StorageKeyRotationTests {

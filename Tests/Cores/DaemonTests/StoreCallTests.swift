@@ -8,6 +8,7 @@ import Raft
 import Services
 import Store
 import Testing
+import Wire
 
 @Suite struct StoreCallTests {
     private static let key = Key(group: "test.podmesh", resource: "values", name: "a")

@@ -3,7 +3,6 @@ import Backups
 import Base
 import ClusterSetup
 import ContainerRuntime
-import Daemon
 import Disk
 import Foundation
 import Gossip

@@ -1,6 +1,6 @@
 import Base
-import Daemon
 import HostNetwork
+import PodRoutes
 import Testing
 
 @Suite struct PodTunnelTests {

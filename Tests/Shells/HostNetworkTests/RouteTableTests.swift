@@ -1,5 +1,5 @@
-import Daemon
 import HostNetwork
+import PodRoutes
 import Testing
 
 @Suite struct RouteTableTests {

@@ -3,6 +3,7 @@ import Daemon
 import NIOCore
 import Store
 import Testing
+import Wire
 
 @Suite struct LoadTests {
     // MARK: etcd

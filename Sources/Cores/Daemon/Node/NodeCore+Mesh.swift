@@ -4,6 +4,7 @@ import Gossip
 import Kubelet
 import Objects
 import Raft
+import Wire
 
 extension NodeCore {
     mutating func perform(

@@ -1,5 +1,6 @@
 import Base
 import Gossip
+package import Identity
 import Kubelet
 import Objects
 import Raft

@@ -3,6 +3,7 @@ import APIServer
 import Base
 import Control
 package import Gossip
+package import Identity
 package import Kubelet
 import Objects
 package import Store

@@ -5,6 +5,7 @@ import Kubelet
 import Objects
 import Raft
 import Store
+package import Wire
 
 /// The frames between workers and servers: ``PeerFrame/feedKind``, a byte for the message, and its
 /// fields. Numbers are varints.

@@ -7,6 +7,7 @@ import Objects
 import Raft
 import Store
 import StoreViews
+import Wire
 
 /// A node in the role of a worker: a server feeds it its part of the Store, and does its writes.
 struct WorkerCore: NodeRole {

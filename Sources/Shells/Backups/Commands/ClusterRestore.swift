@@ -1,6 +1,5 @@
 package import BackupPlan
 import Base
-import Daemon
 import Disk
 import Foundation
 import HostSystem

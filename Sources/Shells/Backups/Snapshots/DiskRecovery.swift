@@ -1,8 +1,8 @@
 package import Base
-package import Daemon
 import Disk
 import Glibc
 package import HostSystem
+package import Identity
 package import NodeConfiguration
 import PKI
 import Raft

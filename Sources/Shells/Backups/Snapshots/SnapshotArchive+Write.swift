@@ -1,7 +1,7 @@
 import Base
-import Daemon
 import Disk
 package import HostSystem
+import Identity
 import Raft
 package import Store
 

@@ -2,11 +2,11 @@ import BackupPlan
 package import Base
 import ClusterSetup
 import Crypto
-import Daemon
 package import Disk
 import Foundation
 import Gossip
 package import HostSystem
+import Identity
 import JSON
 package import NodeConfiguration
 import Objects

@@ -1,8 +1,8 @@
 import APIResources
 import Base
-import Daemon
 import Disk
 import HostSystem
+import Identity
 import Objects
 import PKI
 import Store

@@ -1,6 +1,6 @@
 package import Base
-package import Daemon
 import Disk
+package import Identity
 import JSON
 import Objects
 import PKI

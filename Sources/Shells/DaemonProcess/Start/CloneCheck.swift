@@ -3,6 +3,7 @@ import Daemon
 import Foundation
 import HTTP
 package import HostSystem
+import Identity
 package import JSON
 import NIOCore
 import NIOHTTP1

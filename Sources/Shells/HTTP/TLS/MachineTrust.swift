@@ -1,6 +1,6 @@
 package import Base
-import Daemon
 import HostSystem
+import Identity
 import NIOConcurrencyHelpers
 package import NIOCore
 package import NIOSSL

@@ -1,9 +1,9 @@
 import Base
-import Daemon
 import Glibc
 import HostSystem
 import NodeConfiguration
 import Objects
+import PodRoutes
 
 /// This node's WireGuard interface: the kernel's, or else one of `wireguard-go`. Both outlive the
 /// daemon.

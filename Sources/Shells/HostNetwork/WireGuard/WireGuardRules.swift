@@ -1,7 +1,7 @@
 import Base
-import Daemon
 import NodeConfiguration
 import Objects
+import PodRoutes
 
 /// What `wg`, `ip` and `nft` are told, so that Pod traffic to the nodes that have a key goes
 /// through WireGuard and no other way.

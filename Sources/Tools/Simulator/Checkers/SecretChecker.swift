@@ -1,9 +1,11 @@
 import Base
 import Daemon
 import Gossip
+import Identity
 import JSON
 import Objects
 import Store
+import Wire
 
 /// A worker never receives a Secret that none of its Pods may use, the CA's keys, or more of
 /// another node's Pod than NetworkPolicies need.

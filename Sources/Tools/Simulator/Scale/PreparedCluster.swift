@@ -4,6 +4,7 @@ import Base
 import Control
 import Daemon
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects

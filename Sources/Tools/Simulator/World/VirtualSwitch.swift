@@ -1,5 +1,6 @@
 package import Base
 import Daemon
+import Wire
 
 /// What has crossed one node's link, with the headers of TLS, TCP, UDP, IP and Ethernet.
 package struct LinkTraffic: Sendable {

@@ -3,9 +3,12 @@ import Base
 import Control
 import Daemon
 import Gossip
+import Identity
 import Kubelet
+import Objects
 import Raft
 import Store
+import Wire
 
 extension World {
     /// Does what a core wants; a new effect does not compile until it is handled here.

@@ -2,6 +2,7 @@ import Base
 import Daemon
 import LogCompression
 import Raft
+import Wire
 
 /// A frame on its way.
 struct VirtualFrame {

@@ -4,6 +4,7 @@ import Gossip
 import JSON
 import Kubelet
 import Objects
+import Wire
 
 /// What a compromised worker has tried.
 struct WorkerLies {

@@ -1,5 +1,6 @@
 import Base
 import Daemon
+import Identity
 
 /// Which keys a node's identity file holds and which encrypt its files. Keys are numbers.
 package struct VirtualStorageKeys {

@@ -1,5 +1,6 @@
 import Base
 import Daemon
+import Identity
 
 /// The certificate checks of one run of a daemon, without cryptography. All certificates have the
 /// same issuer: a node that misses a whole CA rotation would be locked out for good, and the

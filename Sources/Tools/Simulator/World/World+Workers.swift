@@ -6,6 +6,7 @@ import JSON
 import Kubelet
 import Objects
 import Store
+import Wire
 
 /// What the shells of workers and their servers do, without keys.
 extension World {

@@ -4,6 +4,7 @@ import Gossip
 import JSON
 import Kubelet
 import Objects
+package import PodRoutes
 import Services
 import Store
 import StoreViews

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import PodRoutes
 
 /// The routes to the Pods of other nodes, and what the shell has been told about them.
 ///

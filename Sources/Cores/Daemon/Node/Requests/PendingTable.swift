@@ -2,6 +2,7 @@ import APIResources
 import APIServer
 import Base
 import Control
+package import Identity
 import Kubelet
 import Objects
 import Store

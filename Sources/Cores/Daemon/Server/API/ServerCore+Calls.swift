@@ -1,6 +1,7 @@
 import Base
 import Raft
 import Store
+import Wire
 
 /// The road of a call: a transaction goes into the log as it is, a read waits for the read index.
 /// No document is parsed on it.

@@ -6,8 +6,7 @@ import Store
 /// Requests of clients take seats before they take the road of ``onRequest(_:_:at:into:)``, so that
 /// who floods the machine waits, and everybody else does not.
 extension ServerCore {
-    static let tooManyRequests = StatusError(
-        .tooManyRequests, "Too many requests, please try again later.", retryAfterSeconds: 1)
+    static let tooManyRequests = HeavyWorkPolicy.rejection
 
     mutating func onArrival(
         _ ticket: Ticket, _ request: APIRequest, at now: Instant,

@@ -1,11 +1,13 @@
 import APIServer
 import Base
 import Control
+import Identity
 import JSON
 import Kubelet
 import Objects
 import Raft
 import Store
+import Wire
 
 /// The road of a request: read index, evaluation against a snapshot, transaction, answer. A
 /// conflict leads back to the evaluation; a refusal of Raft to a pause and another try.

@@ -2,6 +2,7 @@ package import APIServer
 import Base
 import Control
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects

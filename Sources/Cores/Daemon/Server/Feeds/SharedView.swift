@@ -1,7 +1,9 @@
 import Base
 import Gossip
+import Identity
 import JSON
 import Objects
+import PodRoutes
 import Store
 import StoreViews
 

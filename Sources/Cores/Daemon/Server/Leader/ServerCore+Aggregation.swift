@@ -4,14 +4,6 @@ import Control
 import Objects
 import Store
 
-/// What came of an ``ExtensionProbe``.
-package enum ExtensionAnswer: Sendable, Equatable {
-    /// The server serves the group version; what it told of it, if that could be read.
-    case served(RemoteDiscovery?)
-    /// It does not, or nobody is there; why, in words.
-    case refused(String)
-}
-
 /// Servers that extend the API: the leader asks them what they have, and keeps that in the Store,
 /// where every machine finds it.
 extension ServerCore {

@@ -1,5 +1,6 @@
 package import Base
 import Gossip
+import Identity
 package import JSON
 package import Objects
 import Raft
@@ -9,12 +10,9 @@ import StoreViews
 /// Whether a newcomer may join. Its token is a Secret as Kubernetes keeps bootstrap tokens:
 /// `bootstrap-token-ID` in `kube-system`, of type `bootstrap.kubernetes.io/token`.
 extension ServerCore {
-    /// The type of a token for workers. No version takes it for a server's, or for a credential.
-    package static let workerTokenType: String = "podmesh.io/worker-token"
-
     /// The labels and taints with which the token admits workers; nil if it admits servers.
     package static func workerProfile(ofToken secret: JSON) -> WorkerProfile? {
-        guard secret["type"]?.string == workerTokenType else { return nil }
+        guard secret["type"]?.string == TokenSecret.workerType else { return nil }
         let profile: JSON? = text(secret, "node").flatMap { try? JSON(parsing: Array($0.utf8)) }
         return WorkerProfile(profile ?? [:])
     }
@@ -75,7 +73,7 @@ extension ServerCore {
         {
             // The machine may know a token from the time before.
             // Revisions give the order: timestamps have whole seconds, and clocks can be wrong.
-            guard let token = node.store.snapshot[Self.key(ofToken: tokenID)],
+            guard let token = node.store.snapshot[TokenSecret.key(ofToken: tokenID)],
                 let removal = node.store.snapshot[MachineRecord.key(of: name)],
                 removal.modRevision < token.createRevision
             else {
@@ -95,8 +93,9 @@ extension ServerCore {
     package static func joinToken(
         _ id: String, in snapshot: Snapshot, at wall: WallTime, _ isTokenSecret: (String) -> Bool
     ) throws(StatusError) -> JSON {
-        guard let secret = snapshot[key(ofToken: id)]?.object,
-            ["bootstrap.kubernetes.io/token", workerTokenType].contains(secret["type"]?.string),
+        guard let secret = snapshot[TokenSecret.key(ofToken: id)]?.object,
+            ["bootstrap.kubernetes.io/token", TokenSecret.workerType]
+                .contains(secret["type"]?.string),
             secret["metadata"]?["deletionTimestamp"]?.string == nil, text(secret, "token-id") == id,
             let expected = text(secret, "token-secret"), !expected.isEmpty, isTokenSecret(expected)
         else {
@@ -133,15 +132,9 @@ extension ServerCore {
     /// That the token is still what this machine knows. One that lags may know a token that was
     /// deleted or has another end by now.
     package func unchanged(tokenID: String) -> Precondition {
-        let key = Self.key(ofToken: tokenID)
+        let key = TokenSecret.key(ofToken: tokenID)
         return node.store.snapshot[key].map { .unchanged(key, since: $0.modRevision) }
             ?? .present(key)
-    }
-
-    package static func key(ofToken id: String) -> Key {
-        Key(
-            group: "", resource: "secrets", namespace: "kube-system",
-            name: "bootstrap-token-\(id)")
     }
 
     /// A Secret's value as text.

@@ -1,4 +1,3 @@
-package import APIServer
 package import Objects
 
 /// Which work of a request leaves the event loops, and whose share it counts against.
@@ -7,7 +6,8 @@ package enum HeavyWorkPolicy {
     package static let bytesMin: Int = 64 * 1024
 
     /// The response to a request that ``HeavyWorkQueue`` rejects.
-    package static var rejection: StatusError { ServerCore.tooManyRequests }
+    package static let rejection: StatusError = StatusError(
+        .tooManyRequests, "Too many requests, please try again later.", retryAfterSeconds: 1)
 
     /// Clients without a verified identity share one queue.
     package static func client(of credential: Credential) -> [UInt8] {
