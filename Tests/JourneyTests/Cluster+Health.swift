@@ -37,8 +37,11 @@ extension Cluster {
 
     /// The indented lines or the YAML block of a guide that contain the text.
     func example(in guide: String, containing text: String) throws -> String {
-        let page = try String(contentsOfFile: "\(root)/docs/guides/\(guide).md", encoding: .utf8)
-        let block = page.components(separatedBy: "\n\n").first {
+        // The recovery guide continues the backup guide.
+        let pages = try ([guide] + (guide == "backup" ? ["recovery"] : [])).map {
+            try String(contentsOfFile: "\(root)/docs/guides/\($0).md", encoding: .utf8)
+        }
+        let block = pages.joined(separator: "\n").components(separatedBy: "\n\n").first {
             ($0.hasPrefix("    ") || $0.hasPrefix("```")) && $0.contains(text)
         }
         guard let block else { throw Failed("\(guide).md has no example with \(text)") }

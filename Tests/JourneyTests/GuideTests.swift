@@ -83,13 +83,13 @@ extension JourneyTests {
         }
 
         private func rejoin(_ node: String) async throws {
-            let removal = try cluster.example(in: "high-availability", containing: "kubectl drain")
+            let removal = try cluster.example(in: "maintenance", containing: "kubectl drain")
                 .replacing("node-3", with: node).split(separator: "\n").map(String.init)
             try await cluster.onHost(removal[0])
             try await run(removal[2], on: "machine-1")
             let token = try await cluster.shell("machine-1", "podmesh token create").trimmed
             try await run(
-                cluster.example(in: "high-availability", containing: "podmesh join")
+                cluster.example(in: "maintenance", containing: "podmesh join")
                     .replacing("192.0.2.11", with: cluster.address(of: "machine-1"))
                     .replacing("TOKEN", with: token), on: node)
         }

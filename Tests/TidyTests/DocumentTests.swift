@@ -24,6 +24,19 @@ import Testing
         }
     }
 
+    @Test func `every link to a heading finds it`() {
+        for page in Repository.documents {
+            for link in page.text.matches(of: /\]\(([^)\s#:]*)#([^)]*)\)/) {
+                let path = link.1.isEmpty ? page.path : Self.target(of: String(link.1), on: page)
+                let lines = Repository.file(path)?.lines ?? []
+                let anchors = lines.filter { $0.hasPrefix("#") }.map {
+                    $0.lowercased().replacing(/^#+ |[^\w -]/, with: "").replacing(" ", with: "-")
+                }
+                #expect(anchors.contains(String(link.2)), "\(page.path): \(link.0)")
+            }
+        }
+    }
+
     @Test func `every page can be reached from another one`() {
         let reached = Set(
             Self.links.filter { !$0.1.contains("://") }

@@ -14,7 +14,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         discussion: """
             A snapshot holds every object at one revision, including Secrets. It is encrypted, and \
             can be decrypted with the data directory of a server that was a member when it was \
-            saved, or with its passphrase, if it has one. See docs/guides/backup.md for the \
+            saved, or with its passphrase, if it has one. See docs/guides/recovery.md for the \
             recovery steps.
             """,
         subcommands: [Save.self, List.self, Status.self, Restore.self])

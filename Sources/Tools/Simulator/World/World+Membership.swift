@@ -90,7 +90,7 @@ extension World {
         }
     }
 
-    /// What `docs/guides/high-availability.md` says of a node whose data is lost: it joins
+    /// What `docs/guides/maintenance.md` says of a node whose data is lost: it joins
     /// again as a new machine with another name.
     func replace(_ number: Int) {
         crash(number)

@@ -175,7 +175,8 @@ class Scene:
 
     def follow(self, text, options="", **expected):
         """Runs the example of the guide that has this text."""
-        blocks = (ROOT / "docs/guides/backup.md").read_text().split("\n\n")
+        pages = [(ROOT / f"docs/guides/{name}.md").read_text() for name in ("backup", "recovery")]
+        blocks = "\n".join(pages).split("\n\n")
         block = next(each for each in blocks if each.startswith("    ") and text in each)
         block = block.replace("s3:https://s3.example.com/podmesh", f"{self.inside}/repository")
         return shell(f"{block.replace('/root', self.inside)} {options}", **expected)
