@@ -1,4 +1,5 @@
 """Named checks that run one after the other, and tell each result on a line of its own."""
+import subprocess
 import sys
 import time
 import traceback
@@ -42,6 +43,15 @@ def equal(seen, wanted):
     """True, or an error that tells what was seen, which `eventually` repeats at its end."""
     expect(seen == wanted, seen)
     return True
+
+
+def run_kubectl(*arguments, code=0, stdin="", timeout=90):
+    """Returns the finished process; fails unless it has that exit code."""
+    line = ["kubectl", *arguments]
+    done = subprocess.run(line, input=stdin, capture_output=True, text=True, timeout=timeout)
+    seen = f"{' '.join(line)}: {done.returncode}\n{done.stdout}{done.stderr}"
+    expect(done.returncode == code, seen)
+    return done
 
 
 def run():

@@ -4,7 +4,7 @@ import os
 import pathlib
 import subprocess
 
-from checks import check, eventually, expect, run
+from checks import check, eventually, expect, run, run_kubectl
 from machines import Machine
 
 SCRIPTS = pathlib.Path(__file__).parents[3] / "docker-compose-free-scripts"
@@ -19,8 +19,7 @@ def script(name, machine):
 
 def kubectl(machine, *arguments):
     server = f"https://{machine.record()['address']}:6443"
-    line = ["kubectl", "--server", server, "--request-timeout", "2s", *arguments]
-    return subprocess.run(line, capture_output=True, timeout=30).returncode == 0
+    return run_kubectl("--server", server, "--request-timeout", "2s", *arguments, timeout=30)
 
 
 def has_the_name(machine):

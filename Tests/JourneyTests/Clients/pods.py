@@ -2,23 +2,18 @@
 import json
 import os
 import re
-import subprocess
 import sys
 
 import yaml
 
-from checks import eventually, expect
+from checks import eventually, run_kubectl
 
 SPACE = os.path.splitext(os.path.basename(sys.argv[0]))[0]
 
 
-def kubectl(*arguments, code=0, stdin="", timeout=90):
+def kubectl(*arguments, **options):
     """Returns what it printed, standard error after standard output, without its own log."""
-    line = ["kubectl", "--namespace", SPACE, *arguments]
-    done = subprocess.run(
-        line, input=stdin, capture_output=True, text=True, timeout=timeout)
-    seen = f"{' '.join(line)}: {done.returncode}\n{done.stdout}{done.stderr}"
-    expect(done.returncode == code, seen)
+    done = run_kubectl("--namespace", SPACE, *arguments, **options)
     return done.stdout + re.sub(r"(?m)^[EWI]\d{4} .*\n", "", done.stderr)
 
 

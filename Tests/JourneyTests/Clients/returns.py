@@ -7,9 +7,8 @@ import json
 import os
 import re
 import shlex
-import subprocess
 
-from checks import check, equal, eventually, expect, run
+from checks import check, equal, eventually, expect, run, run_kubectl
 from machines import Machine
 
 FIRST, SECOND, THIRD = (Machine(f"machine-{number}") for number in (1, 2, 3))
@@ -30,15 +29,7 @@ def address(machine):
 
 def kubectl(line, server=FIRST):
     options = ["--server", f"https://{address(server)}:6443", "--request-timeout", "10s"]
-    done = subprocess.run(
-        ["kubectl", *options, *shlex.split(line)],
-        check=False,
-        capture_output=True,
-        text=True,
-        timeout=60,
-    )
-    expect(done.returncode == 0, done)
-    return done.stdout
+    return run_kubectl(*options, *shlex.split(line), timeout=60).stdout
 
 
 def failure(machine, command, saying):

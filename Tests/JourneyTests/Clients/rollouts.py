@@ -1,11 +1,10 @@
 """Requests by NodePort and through Traefik while a server without a preStop hook is replaced."""
 
 import contextlib
-import subprocess
 import threading
 import urllib.request
 
-from checks import check, eventually, expect, run
+from checks import check, eventually, expect, run, run_kubectl
 
 MANIFESTS = """
 apiVersion: apps/v1
@@ -44,8 +43,8 @@ spec: {defaultBackend: {service: {name: graceful, port: {number: 80}}}}
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def kubectl(line, text=None):
-    return subprocess.check_output(["kubectl", *line.split()], input=text, text=True).split()
+def kubectl(line, text=""):
+    return run_kubectl(*line.split(), stdin=text, timeout=None).stdout.split()
 
 
 def pods(field):

@@ -7,7 +7,8 @@ import json
 import re
 import subprocess
 import sys
-import time
+
+from checks import eventually, expect
 
 CURL = "curl --silent --insecure --noproxy '*' --max-time 5"
 
@@ -19,11 +20,11 @@ def run(command, check=True):
 
 
 def wait_for(pattern, command):
-    end = time.monotonic() + 60
-    while not (found := re.search(pattern, output := run(command, check=False))):
-        assert time.monotonic() < end, f"no {pattern} in: {output}"
-        time.sleep(0.5)
-    return found
+    def search():
+        output = run(command, check=False)
+        return re.search(pattern, output) or expect(False, output)
+
+    return eventually(f"{command} prints {pattern}", search)
 
 
 def status(node):
