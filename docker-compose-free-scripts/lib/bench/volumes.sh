@@ -1,18 +1,13 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # The benchmark of PostgreSQL on the CSI test driver. Sourced by bench, after failover.sh.
 
-# await WHAT COMMAND…: repeats the command until it succeeds, for $await_seconds (60) at most.
-await() {
-    what=$1
-    shift
-    deadline=$(($(date +%s) + ${await_seconds:-60}))
-    until "$@"; do
-        [ "$(date +%s)" -lt "$deadline" ] ||
-            fail "timed out waiting for $what: $(kubectl get pods,volumeattachments --output wide
-                kubectl events --types Warning | tail
-                grep -s . "$state/store/violations")"
-        sleep 0.05
-    done
+. "$scripts/lib/tests/checks.sh"
+# shellcheck disable=SC2034 # For await. It must be quick and print nothing among the results.
+await_seconds=${await_seconds:-60} await_pause=0.05 await_success=: await_failure=fail_with_state
+fail_with_state() {
+    fail "$1 $(kubectl get pods,volumeattachments --output wide
+        kubectl events --types Warning | tail
+        grep -s . "$state/store/violations")"
 }
 
 commits_on() { [ "$(tail --lines 1 "$state/commits" | cut -d ' ' -f 1)" = "$1" ]; }

@@ -1,16 +1,17 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
-# The assertions of test-vms and test-upgrade. Sourced after common.sh.
+# The assertions of test-vms, test-upgrade and bench. Sourced after common.sh.
 
-# await DESCRIPTION COMMAND…: until it succeeds, for ten minutes at most.
+# await DESCRIPTION COMMAND…: until it succeeds, for $await_seconds at most. $await_failure and
+# $await_success name the commands that report the outcome.
 await() {
     what=$1
     shift
-    end=$(($(date +%s) + 600))
+    end=$(($(date +%s) + ${await_seconds:-600}))
     until last=$("$@" 2>&1); do
-        [ "$(date +%s)" -lt $end ] || fail "timed out: $what: $last"
-        sleep 3
+        [ "$(date +%s)" -lt $end ] || "${await_failure:-fail}" "timed out: $what: $last"
+        sleep "${await_pause:-3}"
     done
-    say "ok: $what"
+    "${await_success:-say}" "ok: $what"
 }
 
 # expect DESCRIPTION COMMAND…
