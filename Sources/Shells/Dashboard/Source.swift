@@ -25,6 +25,8 @@ extension Source {
             do {
                 try await source.read(from: client, into: sink)
                 delay = pause
+            } catch is CancellationError {
+                return
             } catch {
                 let rejection: Rejection? = error as? Rejection
                 let code: Int = rejection?.code ?? 0

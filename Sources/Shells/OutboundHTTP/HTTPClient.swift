@@ -59,11 +59,7 @@ package struct HTTPClient: Sendable {
         _ method: HTTPMethod, _ path: String, headers: [(String, String)] = [],
         body: [UInt8] = []
     ) async throws -> Response {
-        var head = HTTPRequestHead(version: .http1_1, method: method, uri: path)
-        head.headers = HTTPHeaders(headers)
-        if !head.headers.contains(name: "host") {
-            head.headers.add(name: "host", value: "podmesh")
-        }
+        var head = Self.head(method, path, headers)
         if pool == nil { head.headers.replaceOrAdd(name: "connection", value: "close") }
         head.headers.replaceOrAdd(name: "content-length", value: String(body.count))
         let deadline: NIODeadline = .now() + timeout
@@ -78,10 +74,21 @@ package struct HTTPClient: Sendable {
             }
         }
         do {
-            return try await exchange(head, body, on: connect(by: deadline), by: deadline)
+            let channel: any Channel = try await connect(by: deadline) {
+                try $0.addHTTPClient(ResponseCollector())
+            }
+            return try await exchange(head, body, on: channel, by: deadline)
         } catch let error as ClosedBeforeResponse {
             throw error.cause
         }
+    }
+
+    static func head(_ method: Method, _ path: String, _ headers: [(String, String)])
+        -> HTTPRequestHead
+    {
+        var fields: HTTPHeaders = HTTPHeaders(headers)
+        if !fields.contains(name: "host") { fields.add(name: "host", value: "podmesh") }
+        return HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: fields)
     }
 
     /// Sends one request, and then closes the connection or gives it to the pool.
@@ -127,7 +134,9 @@ package struct HTTPClient: Sendable {
         }
     }
 
-    private func connect(by deadline: NIODeadline) async throws -> any Channel {
+    func connect(
+        by deadline: NIODeadline, configure: @escaping @Sendable (any Channel) throws -> Void
+    ) async throws -> any Channel {
         let bootstrap: ClientBootstrap = ClientBootstrap(timeout: deadline - .now()) { channel in
             if case .tls(_, _, let context, let serverName) = target {
                 try channel.pipeline.syncOperations.addHandler(
@@ -137,7 +146,7 @@ package struct HTTPClient: Sendable {
                             customVerificationCallback: $0)
                     } ?? NIOSSLClientHandler(context: context, serverHostname: serverName))
             }
-            try channel.addHTTPClient(ResponseCollector())
+            try configure(channel)
         }
         switch target {
         case .socket(let path):

@@ -6,7 +6,6 @@ package import HostSystem
 import JSON
 import NIOCore
 import NIOHTTP1
-import NIOPosix
 package import NodeConfiguration
 import OutboundHTTP
 import Raft
@@ -81,89 +80,26 @@ package struct SnapshotDownload: Sendable {
         return answer.map { $0.code == 200 } ?? false
     }
 
-    private func receive(
-        into file: sending SealedFileWriter, _ progress: @escaping Progress
-    ) async throws(ShellError) {
-        let loop = NIOSingletons.posixEventLoopGroup.next()
-        let promise = loop.makePromise(of: Void.self)
+    private func receive(into file: SealedFileWriter, _ progress: Progress)
+        async throws(ShellError)
+    {
+        var byteCount: Int = 0
+        let rejected: HTTPClient.Response?
         do {
-            let receiver = NIOLoopBoundBox.makeBoxSendingValue(
-                SnapshotReceiver(file: file, promise: promise, progress: progress), eventLoop: loop)
-            let channel = try await ClientBootstrap(on: loop) {
-                try $0.addHTTPClient(receiver.value)
-            }.connect(unixDomainSocketPath: socket).get()
-            defer { channel.close(promise: nil) }
-            var head = HTTPRequestHead(
-                version: .http1_1, method: .GET, uri: AdministrationClient.snapshotPath)
-            head.headers.replaceOrAdd(name: "host", value: "podmesh")
-            head.headers.replaceOrAdd(name: "connection", value: "close")
-            channel.send(head)
-            try await promise.futureResult.get()
-        } catch let error as ShellError {
-            throw error
-        } catch {
-            promise.fail(error)
-            throw AdministrationClient.unreachable(socket, error)
-        }
-    }
-}
-
-/// Writes the body of an answer into a file as it comes; what is not written is not read.
-private final class SnapshotReceiver: ChannelInboundHandler {
-    typealias InboundIn = HTTPClientResponsePart
-
-    private let file: SealedFileWriter
-    private let promise: EventLoopPromise<Void>
-    private let progress: SnapshotDownload.Progress
-    private var code = 0
-    private var refusal: [UInt8] = []
-    private var byteCount = 0
-
-    init(
-        file: SealedFileWriter, promise: EventLoopPromise<Void>,
-        progress: @escaping SnapshotDownload.Progress
-    ) {
-        self.file = file
-        self.promise = promise
-        self.progress = progress
-    }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        do throws(ShellError) {
-            switch unwrapInboundIn(data) {
-            case .head(let head):
-                code = Int(head.status.code)
-            case .body(let buffer): try take(Array(buffer.readableBytesView))
-            case .end: try finish()
+            rejected = try await HTTPClient(target: .socket(socket)).stream(
+                AdministrationClient.snapshotPath, headers: [("connection", "close")]
+            ) { bytes in
+                guard !bytes.isEmpty else { return }
+                try file.write(bytes)
+                byteCount += bytes.count
+                progress(byteCount)
             }
         } catch {
-            promise.fail(error)
-            context.close(promise: nil)
+            throw error as? ShellError ?? AdministrationClient.unreachable(socket, error)
         }
-    }
-
-    private func take(_ bytes: [UInt8]) throws(ShellError) {
-        guard code == 200 else {
-            if refusal.count < 65_536 { refusal += bytes }
-            return
-        }
-        try file.write(bytes)
-        byteCount += bytes.count
-        progress(byteCount)
-    }
-
-    private func finish() throws(ShellError) {
-        guard code == 200 else {
-            let response = HTTPClient.Response(code: code, body: refusal)
-            throw ShellError(
-                .other, "save a snapshot",
-                underlying: AdministrationClient.message(in: response))
+        if let message = rejected.map(AdministrationClient.message) {
+            throw ShellError(.other, "save a snapshot", underlying: message)
         }
         try file.finish()
-        promise.succeed()
     }
-
-    func channelInactive(context: ChannelHandlerContext) { promise.fail(ChannelError.eof) }
-
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { promise.fail(error) }
 }
