@@ -9,9 +9,8 @@ struct ProxyFile {
     private(set) var mistakes: [ConfigurationError] = []
 
     init(_ path: String) {
-        var data: Data = FileManager.default.contents(atPath: path) ?? Data()
-        if data.starts(with: [0xEF, 0xBB, 0xBF]) { data = data.dropFirst(3) }
-        let lines: [Substring] = String(decoding: data, as: UTF8.self)
+        let data: Data = FileManager.default.contents(atPath: path) ?? Data()
+        let lines: [Substring] = String(decoding: data.withoutByteOrderMark, as: UTF8.self)
             .splitBytes(separator: "\n", omittingEmptySubsequences: false)
         for (index, line) in lines.enumerated() {
             let text: String = line.trimmingCharacters(in: .whitespacesAndNewlines)

@@ -1,3 +1,5 @@
+import Base
+
 /// One document of a YAML or JSON text. Every reader of such text starts here, so that all take
 /// what kubectl takes: byte order marks, UTF-16, any line ending, and several documents.
 package struct YAMLDocument {
@@ -8,7 +10,6 @@ package struct YAMLDocument {
 
     private typealias Bytes = ArraySlice<UInt8>
     private static let lineFeed: UInt8 = UInt8(ascii: "\n")
-    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
     /// The documents that are not empty. Invalid UTF-8 becomes U+FFFD, as in kubectl.
     static func all(in bytes: [UInt8]) -> [YAMLDocument] { documents(of: lines(of: bytes)) }
@@ -35,7 +36,7 @@ package struct YAMLDocument {
         var rest: Bytes = bytes[...]
         while true {
             // Files that were concatenated have a mark each.
-            if rest.starts(with: byteOrderMark) { rest = rest.dropFirst(byteOrderMark.count) }
+            rest = rest.withoutByteOrderMark
             let line: Bytes = rest.prefix { $0 != lineFeed && $0 != carriageReturn }
             lines.append(line)
             rest = rest.dropFirst(line.count)

@@ -47,9 +47,7 @@ struct ResticCredentials: Sendable {
 
     /// Without what editors put around it.
     private func text(of name: String) -> String {
-        var bytes: ArraySlice<UInt8> = (data[name] ?? [])[...]
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { bytes = bytes.dropFirst(3) }
-        bytes = bytes.drop { $0 <= 0x20 }
+        var bytes: ArraySlice<UInt8> = (data[name] ?? []).withoutByteOrderMark.drop { $0 <= 0x20 }
         while bytes.last ?? .max <= 0x20 { bytes.removeLast() }
         return String(decoding: bytes, as: UTF8.self)
     }
