@@ -3,20 +3,6 @@ import HostSystem
 import JSON
 import ReplicatedStorage
 
-/// A client that has CephFS mounted, as the metadata server knows it.
-struct SharedSession: Sendable {
-    let id: Int64
-    let address: String
-
-    /// From `session ls`.
-    init?(_ json: JSON) {
-        guard let id = json["id"]?.integer,
-            let address = json["inst"]?.string?.firstMatch(of: /[0-9.]+:0\/[0-9]+/)
-        else { return nil }
-        (self.id, self.address) = (id, String(address.0))
-    }
-}
-
 /// CephFS and its directories; see ``SharedVolumes``.
 extension CephClient {
     func createFileSystem() async throws {

@@ -37,7 +37,7 @@ struct CephClient: Sendable {
         Self.json(try await rbd(words + ["--format", "json"]))
     }
 
-    private static func json(_ text: String) -> JSON {
+    static func json(_ text: String) -> JSON {
         (try? JSON(parsing: Array(text.utf8))) ?? .null
     }
 
@@ -103,9 +103,7 @@ struct CephClient: Sendable {
     }
 
     func watchers(of image: String) async throws -> [String] {
-        (try await query("status", image)["watchers"]?.array ?? []).compactMap {
-            $0["address"]?.string
-        }
+        CephOutput.watchers(in: try await query("status", image))
     }
 
     func metadata(of image: String) async throws -> JSON {

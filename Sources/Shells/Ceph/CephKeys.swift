@@ -18,10 +18,9 @@ struct CephKeys: Sendable {
             "--conf", files.settings, "--name", "mon.", "--keyring", files.keyring,
             "--admin_socket", "", "--connect-timeout", "10", "--format", "json",
         ]
-        let text: String = try await files.awaitingKeys {
-            try await execute(["ceph"] + options + words, input: input)
-        }
-        return (try? JSON(parsing: Array(text.utf8))) ?? .null
+        let line: [String] = ["ceph"] + options + words
+        return CephClient.json(
+            try await files.awaitingKeys { try await execute(line, input: input) })
     }
 
     func list() async throws -> [CephUser] {

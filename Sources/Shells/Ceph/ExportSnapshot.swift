@@ -91,9 +91,8 @@ extension CephClient {
     private static let readersPrefix: String = "podmesh/snapshot-readers/"
 
     fileprivate func hasExportSnapshot(_ image: String) async throws -> Bool {
-        (try await query("snap", "ls", image).array ?? []).contains {
-            $0["name"]?.string == PoolContents.exportSnapshot
-        }
+        CephOutput.snapshots(in: try await query("snap", "ls", image))
+            .contains(PoolContents.exportSnapshot)
     }
 
     /// None if the image is gone, or half removed.

@@ -40,15 +40,14 @@ struct LocalCeph: Sendable {
                 local.isInQuorum = ["leader", "peon"].contains(status["state"])
             }
             local.osdState = AdminSocket.ask(.osd, ["prefix": "status"])?["state"]?.string
-            let counters: JSON? =
-                AdminSocket.ask(.osd, ["prefix": "perf dump", "logger": "bluestore"])?["bluestore"]
-            // Checksum errors are among them. The counter lost its prefix in Ceph 17.
-            local.readErrors =
-                (counters?["read_eio"] ?? counters?["bluestore_read_eio"])?.integer ?? 0
+            local.readErrors = CephOutput.readErrors(
+                in: AdminSocket.ask(.osd, ["prefix": "perf dump", "logger": "bluestore"]))
             return local
         }
         if local.hasMonitor, !local.running.contains(.monitor) {
-            local.monitors = try? await CephFiles.withLock { try await storedMonitors() }
+            local.monitors = try? await CephFiles.withLock {
+                CephOutput.monitors(inMap: try await storedMap())
+            }
         }
         return local
     }
@@ -66,12 +65,6 @@ struct LocalCeph: Sendable {
     private func storedMap() async throws -> String {
         try await execute(files.monitorCommand + ["--extract-monmap", Self.mapFile])
         return try await execute(["monmaptool", "--print", Self.mapFile])
-    }
-
-    private func storedMonitors() async throws -> [String: String] {
-        let pairs: [(String, String)] = try await storedMap()
-            .matches(of: /v2:([0-9.]+):\S+ mon\.(\S+)/).map { (String($0.2), String($0.1)) }
-        return Dictionary(pairs) { $1 }
     }
 
     /// The monitors add Ceph's features to it when they have a quorum.
@@ -154,16 +147,8 @@ struct LocalCeph: Sendable {
         try await execute([
             "ceph-monstore-tool", files.monitor, "get", "osdmap", "--", "--out", map,
         ])
-        var holders: [String: Set<Int64>] = [:]
-        for options in [[], ["--mark-up-in"]] {
-            let text: String = try await execute(
-                ["osdmaptool", map, "--test-map-pgs-dump"] + options)
-            for match in text.matches(of: /\n(\d+\.[0-9a-f]+)\t\[([0-9,]*)\]/) {
-                holders[String(match.1), default: []]
-                    .formUnion(match.2.splitBytes(separator: ",").compactMap { Int64($0) })
-            }
-        }
-        return holders
+        let tool: [String] = ["osdmaptool", map, "--test-map-pgs-dump"]
+        return try await CephOutput.holders(in: [execute(tool), execute(tool + ["--mark-up-in"])])
     }
 
     func newCluster() -> StorageCluster {

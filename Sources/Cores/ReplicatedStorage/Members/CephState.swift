@@ -6,17 +6,17 @@ import Objects
 package struct CephState: Sendable {
     package struct OSD: Sendable {
         package let number: Int64
-        let uuid: String
+        package let uuid: String
         package let isUp: Bool
         /// Whether it is given data.
-        let isIn: Bool
+        package let isIn: Bool
         /// It has the flag `noup`: once down, it stays down.
-        let isHeld: Bool
+        package let isHeld: Bool
         /// The epoch of the map in which it last came up.
         let bootEpoch: Int64?
         fileprivate var hasBeenUp: Bool { bootEpoch != 0 }
         /// The placement groups that it holds; nil if it has not said.
-        var groups: Set<String>?
+        package var groups: Set<String>?
     }
 
     package enum Removal: Sendable, Equatable {
@@ -36,14 +36,14 @@ package struct CephState: Sendable {
     private let pools: [(name: String, size: Int, minSize: Int)]
     private let lastPoolNumber: Int64
     package let blocklist: Set<String>
-    let quorum: [String]
+    package let quorum: [String]
     /// Their addresses by name.
-    let monitors: [String: String]
+    package let monitors: [String: String]
     /// The oldest release among the monitors, which have the same packages as the OSDs.
     let monitorRelease: Int
     private let releaseNames: (monitors: String?, required: String?)
     /// The messages of Ceph's health checks, by their names.
-    private(set) var checks: [String: String] = [:]
+    package private(set) var checks: [String: String] = [:]
     /// Ceph's message about a CephFS client that keeps others waiting. It names the host.
     private(set) var blockingClient: String?
     /// Whether a copy is being rebuilt or moved.

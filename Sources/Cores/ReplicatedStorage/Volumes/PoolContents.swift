@@ -9,7 +9,7 @@ package struct PoolContents: Sendable {
     /// Of the volumes that open.
     package private(set) var sizes: [String: Int64] = [:]
     /// Volumes that do not, such as those that are half removed.
-    private(set) var broken: Set<String> = []
+    package private(set) var broken: Set<String> = []
     /// Temporary images and snapshots, with the space that each may come to take.
     package private(set) var leftovers: [String: Int64] = [:]
     /// Set by ``StorageAction/listImages(known:)``.

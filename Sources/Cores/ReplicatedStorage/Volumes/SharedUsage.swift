@@ -3,29 +3,29 @@ package import JSON
 
 /// What the shared volumes hold, as the active metadata server knows it.
 package struct SharedUsage: Sendable {
-    struct Volume: Sendable {
-        var sizeBytes: Int64
+    package struct Volume: Sendable {
+        package var sizeBytes: Int64
         /// Of the files that have a name. It lags by several seconds.
-        var namedBytes: Int64
-        var deleted: [DeletedFile] = []
+        package var namedBytes: Int64
+        package var deleted: [DeletedFile] = []
 
         var deletedBytes: Int64 { deleted.reduce(0) { $0 + $1.bytes } }
     }
 
     /// One that a client still holds.
-    struct DeletedFile: Sendable {
-        let inode: Int64
-        let bytes: Int64
-        let isOpenForWriting: Bool
+    package struct DeletedFile: Sendable {
+        package let inode: Int64
+        package let bytes: Int64
+        package let isOpenForWriting: Bool
         /// Their addresses.
-        let clients: [String]
+        package let clients: [String]
     }
 
     /// Keeps the sum of as many files as a cache can hold from overflowing.
     private static let fileBytesMax: Int64 = 1 << 40
 
     /// By image.
-    private(set) var volumes: [String: Volume] = [:]
+    package private(set) var volumes: [String: Volume] = [:]
 
     /// - Parameters:
     ///   - root: the output of `dump tree / 1`.

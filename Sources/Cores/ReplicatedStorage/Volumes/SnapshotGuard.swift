@@ -8,7 +8,7 @@ package struct OSDUsage: Sendable {
     private static let reactionSeconds: Double = 20
 
     package let usedBytes: Int64
-    var totalBytes: Int64
+    package var totalBytes: Int64
 
     /// From `bluestore bluefs device info`. The OSD's counters would be up to six seconds old.
     package init?(_ json: JSON) {
