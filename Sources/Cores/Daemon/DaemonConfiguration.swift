@@ -105,8 +105,6 @@ package struct DaemonLimits: Sendable, Equatable {
     package var bookmarkInterval = Span.seconds(60)
     /// The pause between changes of the Raft membership.
     package var membershipPause = Span.milliseconds(50)
-    /// Members while a node runs version 0.13, whose limit this is; further joins are rejected.
-    package var membersBesideOldNodesMax: Int = 128
     /// How long a node that was admitted keeps its place in the cluster before it first runs.
     package var joinReservation: Span = .minutes(10)
     /// How long a voter must have failed before a healthy machine takes its place.

@@ -47,7 +47,7 @@ package enum DaemonEffect: Sendable {
     indirect case saveView(SavedView)
 
     // The log.
-    /// `compresses` is set for an append to a node that can decompress it.
+    /// `compresses` is set for an append in a large Raft group.
     case sendRaft(to: MachineName, address: PeerAddress, RaftMessage, compresses: Bool)
     case persist(RaftPersist)
     /// Encode the Store and save it as the newest snapshot; answer `.snapshotSaved` or
@@ -162,8 +162,6 @@ package struct PodRoute: Hashable, Sendable {
     package var isTunnelled: Bool
     /// Set when both machines encrypt; that takes the place of the tunnel.
     package var wireGuard: WireGuardEndpoint?
-    /// The other node takes part in what ``PathMonitor`` does.
-    package var isProbed: Bool = false
     /// The tunnel is set up beside the direct route, and carries only probes.
     package var triesTunnel: Bool = false
 

@@ -36,9 +36,7 @@ extension GossipCore {
         guard !local.isWorker || members[name]?.isWorker == false else { return }
         if wantsAnswer { exchangeGains = 0 }
         // Where every bucket has thousands of entries, any change would send them all.
-        let isFine: Bool =
-            table.count > GossipLimits.fineTableBuckets
-            && members[name]?.release.supports(.largeTables) == true
+        let isFine: Bool = table.count > GossipLimits.fineTableBuckets
         let buckets: Int = isFine ? GossipLimits.fineTableBuckets : GossipLimits.tableBuckets
         let offer = ExchangeOffer(
             sender: local, wantsAnswer: wantsAnswer, memberDigests: memberDigests,

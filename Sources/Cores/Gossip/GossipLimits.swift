@@ -8,8 +8,7 @@ package enum GossipLimits {
     package static let payloadBytesMax = 1_120
     /// Bytes of an encoded assignment entry; a larger one is refused as `.tooLarge`.
     package static let entryBytesMax: Int = 2 << 20
-    /// Bytes of an entry that travels in datagrams; larger ones go over links. Version 0.13 takes
-    /// no larger ones.
+    /// Bytes of an entry that travels in datagrams; larger ones go over links.
     package static let datagramEntryBytesMax: Int = 1_000
     /// The rate at which a node pushes larger entries to all of its peers together.
     package static let pushBytesPerSecondMax: Int = 16 << 20

@@ -126,20 +126,9 @@ extension GossipCodec {
 }
 
 extension GossipMember {
-    /// The tag of a node that takes entries beyond ``GossipLimits/datagramEntryBytesMax`` and
-    /// offers of ``GossipLimits/fineTableBuckets``; version 0.13 does not.
-    package static let largeTablesTag: String = "large"
     /// A record that a worker sends is taken only with this tag.
     package static let workerTag: String = "w"
     package static let leaseTag: String = "lease"
-    package static let compressionTag: String = "z"
-
-    /// Gossip carries no version, but each of these has brought a tag.
-    package var release: Release {
-        if isWorker { return Release(minor: 16) }
-        if tags[Self.compressionTag] != nil { return Release(minor: 15) }
-        return Release(minor: (tags[Self.leaseTag] ?? tags[Self.largeTablesTag]) == nil ? 13 : 14)
-    }
 
     package var isWorker: Bool { tags[Self.workerTag] != nil }
 }

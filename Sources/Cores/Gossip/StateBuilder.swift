@@ -12,8 +12,6 @@ struct StateBuilder {
     mutating func append(_ rumor: [UInt8]) {
         guard bytes < GossipLimits.exchangeBytesMax else { return }
         bytes += rumor.count
-        // Version 0.13 drops a whole message for one large entry, so that travels alone.
-        guard Rumor.fitsDatagram(rumor) else { return payloads.append(header + rumor) }
         if payload.count + rumor.count > GossipLimits.linkPayloadBytesMax
             || count >= GossipLimits.linkRumorsMax
         {

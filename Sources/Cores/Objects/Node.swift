@@ -23,9 +23,8 @@ package struct Node: KubernetesObject {
     package var readiness: String? {
         condition("Ready").map { $0.reason == Self.unreachableReason ? "Unknown" : $0.status }
     }
-    /// Nodes before version 0.15 lack it.
+    /// Version 0.17.0 turns features off beside a Node that lacks it.
     package static let versionAnnotation: String = "podmesh.io/version"
-    package var release: Release { Release(metadata.annotations[Self.versionAnnotation]) }
     package var internalAddress: String? {
         (json["status"]?["addresses"]?.array ?? [])
             .first { $0["type"]?.string == "InternalIP" }?["address"]?.string

@@ -95,7 +95,6 @@ package struct ClusterAdministration: Sendable {
     package func createToken(
         lifetimeSeconds: Int64, worker: WorkerProfile? = nil
     ) async throws(ShellError) -> JoinToken {
-        if worker != nil { _ = try await client.get(ClusterRoutes.workersPath) }
         let keyring = try await document(ClusterRoutes.keyringPath)
         let issuing = keyring["authorities"]?.array?.first { $0["isIssuing"]?.bool == true }
         let fingerprint = issuing?["fingerprint"]?.string ?? ""

@@ -23,11 +23,11 @@ package struct JoinRequest: Codable, Sendable {
     package var meshPublicKey: [UInt8]
     /// The newcomer's X25519 public key that the cluster's vaults are sealed for.
     package var vaultKey: [UInt8]
-    /// The newcomer's version; nil from 0.13.
+    /// The newcomer's version. It and the next two are optional, so that a request from an old
+    /// version is read, and rejected with advice.
     package var version: String? = Version.text
-    /// Nil from versions before 0.16, which are admitted without the check.
     package var callback: JoinCallback?
-    /// The public key, in Base64; nil from versions before 0.16, which cannot be workers.
+    /// The public key, in Base64.
     package var wireGuardKey: String?
 }
 
@@ -95,14 +95,20 @@ package struct ClusterJoin: Sendable {
         self.port = port
     }
 
-    /// Nil from a node of a version before 0.16.
-    package func network() async throws(ShellError) -> ClusterNetwork? {
+    package func network() async throws(ShellError) -> ClusterNetwork {
         try await network(authorityPEM: fetchAuthority())
     }
 
-    private func network(authorityPEM: String) async throws(ShellError) -> ClusterNetwork? {
+    private func network(authorityPEM: String) async throws(ShellError) -> ClusterNetwork {
         let response = try await ask(trusting(authorityPEM), .GET, ClusterNetwork.path, body: [])
-        return try? JSONDecoder().decode(ClusterNetwork.self, from: Data(response.body))
+        if let network = try? JSONDecoder().decode(ClusterNetwork.self, from: Data(response.body)) {
+            return network
+        }
+        // Old versions lack the path, and may reject an anonymous request before they look for it.
+        let isOld: Bool = [401, 403, 404].contains(response.code)
+        throw ShellError(
+            isOld ? .badRequest : .unreachable, "join through \(host):\(port)",
+            underlying: isOld ? Release.rejection(ofNode: host) : "status \(response.code)")
     }
 
     /// Before the cluster records a node that could never take part.
@@ -128,9 +134,7 @@ package struct ClusterJoin: Sendable {
         let directory = IdentityDirectory(dataDirectory: configuration.dataDirectory)
         try directory.checkFree(to: "join a cluster")
         let authorityPEM = try await fetchAuthority()
-        if let network = try await network(authorityPEM: authorityPEM) {
-            try await check(configuration, against: network)
-        }
+        try await check(configuration, against: network(authorityPEM: authorityPEM))
         let key = MachineKey()
         let mesh = GossipIdentity.generate()
         let vaultKey = GossipIdentity.generate()

@@ -33,14 +33,16 @@ extension ClusterRoutes {
         try ServerCore.joinToken(request.tokenID, in: view.snapshot, at: .now) {
             isEqualInConstantTime($0, request.tokenSecret)
         }
+        guard Release.isSupported(request.version) else {
+            throw StatusError(.forbidden, Release.rejection(ofNode: request.name))
+        }
         return request
     }
 
     private static let malformedJoin = StatusError(.badRequest, "malformed join request")
 
     private static let unfitWorker: StatusError = StatusError(
-        .badRequest,
-        "a worker needs version 0.16, and its gossip and Raft ports must be free while it joins")
+        .badRequest, "a worker's gossip and Raft ports must be free while it joins")
 
     func confirmReach(of body: [UInt8]) async throws {
         guard let request = JoinRequest(reading: body), let callback = request.callback else {
@@ -68,9 +70,7 @@ extension ClusterRoutes {
         }
         let isSecret: (String) -> Bool = { Self.isEqualInConstantTime($0, request.tokenSecret) }
         let refusal = try shell.server.refusal(
-            ofNewcomer: name, tokenID: request.tokenID,
-            isUpgraded: Release(request.version).supports(.largeClusters),
-            isTokenSecret: isSecret)
+            ofNewcomer: name, tokenID: request.tokenID, isTokenSecret: isSecret)
         if let refusal { throw refusal }
         let secret: JSON = try ServerCore.joinToken(
             request.tokenID, in: shell.core.store.snapshot, at: .now, isSecret)

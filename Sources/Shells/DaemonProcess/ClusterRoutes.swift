@@ -57,7 +57,7 @@ package struct ClusterRoutes: Sendable {
     package static let keyringPath = prefix + "keyring"
     package static let rotatePath = prefix + "keyring/rotate"
     package static let hurryPath = prefix + "keyring/hurry"
-    package static let workersPath: String = prefix + "workers"
+    private static let workersPath: String = prefix + "workers"
     static let usagePath = prefix + "usage"
     static let addressPath: String = prefix + "address"
     static let certificatePath: String = prefix + "certificate"
@@ -189,11 +189,8 @@ package struct ClusterRoutes: Sendable {
             onLoop(exchange) { try remove(name, query, with: $0, $1) }
         case (.POST, Self.leavePath):
             onLoop(exchange) { submit(.leave, to: $0, $1) { _ in Array("{}".utf8) } }
-        case (.GET, Self.workersPath):
-            onLoop(exchange) { shell in
-                if let obstacle = try shell.server.workerObstacle { throw obstacle }
-                return Array("{}".utf8)
-            }
+        // The command line of 0.17.0 asks before it creates a worker token.
+        case (.GET, Self.workersPath): onLoop(exchange) { _ in Array("{}".utf8) }
         case (.GET, Self.keyringPath): onLoop(exchange) { try keyring(of: $0) }
         case (.POST, Self.rotatePath): onLoop(exchange) { try rotate(query, with: $0, $1) }
         case (.POST, Self.hurryPath):

@@ -214,6 +214,9 @@ extension DaemonShell {
         if let certificate = member.certificate { sealer.learn(certificate, at: .now) }
         logger.info(
             "member \(member.name) is \(member.status)", metadata: ["at": "\(member.address)"])
+        if member.status == .alive, member.isTooOld {
+            logger.error("\(Release.rejection(ofNode: member.name.text))")
+        }
         gossipHistory.note(member.name, member.status, at: .now)
         if !member.isLive { links?.disconnect(member.name) }
         noteMembers()

@@ -20,13 +20,14 @@ extension DaemonShell {
         guard !isWorker else {
             return [
                 "fencing": fencingProblems, "certificates": certificateProblems,
-                "worker": workerProblems, "network": pathProblems, "nftables": network.problems,
+                "worker": workerProblems + versionProblems, "network": pathProblems,
+                "nftables": network.problems,
             ]
         }
         return [
             "disk": diskProblems + slowDisk, "fencing": fencingProblems,
             "certificates": certificateProblems,
-            "quorum": quorumProblems + voterProblems, "traffic": trafficProblems,
+            "quorum": quorumProblems + voterProblems + versionProblems, "traffic": trafficProblems,
             "backup": snapshots.status.problems, "network": pathProblems,
             "nftables": network.problems, "storage": StorageAgent.problems(daemonView),
         ]
@@ -53,6 +54,13 @@ extension DaemonShell {
     var voterProblems: [HostProblem] {
         (core.server.map(VoterWarning.all) ?? [])
             .map { HostProblem($0.message, fix: $0.fix, isError: false) }
+    }
+
+    /// The daemon runs on beside such nodes: if it stopped, they would evict its Pods.
+    private var versionProblems: [HostProblem] {
+        core.gossip.sortedMembers.filter { $0.isLive && $0.isTooOld }.map {
+            HostProblem(Release.problem(ofNode: $0.name.text), fix: Release.upgradeAdvice)
+        }
     }
 
     private var diskProblems: [HostProblem] {

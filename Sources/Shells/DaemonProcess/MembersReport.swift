@@ -51,12 +51,8 @@ struct MembersReport {
         ]
     }
 
-    /// Before 0.15, only gossip tells it, and without the patch number.
     private func version(of name: MachineName) -> String? {
-        if let old = core.gossip[name]?.release, !old.supports(.versionAnnotation) {
-            return old.description
-        }
-        return Node(core.store.snapshot[ObjectKey(.nodes, name: name.text)]?.object ?? [:])
+        Node(core.store.snapshot[ObjectKey(.nodes, name: name.text)]?.object ?? [:])
             .metadata.annotations[Node.versionAnnotation]
     }
 

@@ -1,8 +1,7 @@
 import Daemon
 import HostSystem
 
-/// Logs each ``VoterWarning`` on a node with `raft.neverVote`. The leader cannot be relied on for
-/// that, because it may not know the setting.
+/// Logs each ``VoterWarning`` on a node with `raft.neverVote`.
 struct VoterWatch: Sendable {
     let shell: DaemonShell
 

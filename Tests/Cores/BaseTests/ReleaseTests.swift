@@ -2,8 +2,8 @@ import Base
 import Testing
 
 @Suite struct ReleaseTests {
-    @Test func `a node supports what its version and earlier ones have brought`() {
-        let versions = [nil, "new", "0.9.0", "0.15.7", "0.16.0", "0.100.0", "1.0.0"]
-        #expect(versions.filter { Release($0).supports(.workers) } == Array(versions[4...]))
+    @Test func `versions from 0.17.0 on are supported`() {
+        let versions = [nil, "new", "0.9.0", "0.16.7", "0.17.0", "0.100.0", "1.0.0"]
+        #expect(versions.filter(Release.isSupported) == Array(versions[4...]))
     }
 }

@@ -36,17 +36,13 @@ import Testing
         #expect(harness.messages("PortConflict").isEmpty)
     }
 
-    @Test func `the cleanup finalizer waits for all nodes, and goes with the load balancer`() {
+    @Test func `the cleanup finalizer comes and goes with the load balancer`() {
         var harness = Self.new
         let keys = ["web", "other"].map(ControlHarness.service)
         func counts() -> [Int?] {
             keys.map { harness.api[$0].map { $0["metadata"]?["finalizers"]?.array?.count ?? 0 } }
         }
         for key in keys { harness.expose(key.name) }
-        for number in 1...3 {
-            #expect(counts() == [0, 0])
-            harness.annotate(number, Node.versionAnnotation, "0.15.0")
-        }
         #expect(counts() == [1, 1])
         harness.write(.delete(keys[0]))
         harness.write(.patch(keys[1], ["spec": ["type": "ClusterIP"]]))

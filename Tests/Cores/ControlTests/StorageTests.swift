@@ -360,14 +360,9 @@ import Testing
         #expect(!isUsed(without: "podmesh.io/created"))
     }
 
-    @Test(arguments: ["0.16.0", "0.17.0"] as [JSON])
-    func `a PVC that waits for its backup is placed only on a worker that can take it`(
-        version: JSON
-    ) {
+    @Test func `a PVC that waits for its backup is placed on a worker`() {
         var harness = ControlHarness.cluster(machines: 1)
-        let worker: JSON = [
-            "labels": [Node.workerLabel: "true"], "annotations": [Node.versionAnnotation: version],
-        ]
+        let worker: JSON = ["labels": [Node.workerLabel: "true"]]
         var held = claim("data", ["storageClassName": "ssd"])
         held["metadata"]?["annotations"] = [
             RestoreHold.annotation: .string(RestoreHold.unplaced.rawValue)
@@ -380,7 +375,7 @@ import Testing
             api.must(.create(.pods, pod("web", claims: ["data"])))
         }
         harness.settle()
-        #expect(phase(key("data"), harness) == (version == "0.16.0" ? "Pending" : "Bound"))
+        #expect(phase(key("data"), harness) == "Bound")
     }
 
     @Test func `a volume that is kept for a claim must be enough for it`() {

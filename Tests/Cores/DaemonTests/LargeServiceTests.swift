@@ -36,16 +36,6 @@ import Testing
         return answer.answers.count
     }
 
-    private func announce(_ tags: [String: String], _ number: UInt64, on machine: inout OneMachine)
-        throws
-    {
-        let name = try #require(MachineName("machine-2"))
-        let address = PeerAddress(ip: "192.0.2.2", port: 7946)
-        let record = GossipMember(name: name, address: address, incarnation: number, tags: tags)
-        let message = GossipDatagram(.gossip, rumors: [.member(record)])
-        machine.give(.datagram(from: name, address: address, payload: GossipCodec.encode(message)))
-    }
-
     @Test func `many ports and many endpoints get names and rules`() throws {
         var machine = try OneMachine()
         let ports = (21_000..<21_200).map { #"{"name":"passive-\#($0)","port":\#($0)}"# }
@@ -56,19 +46,6 @@ import Testing
         #expect(addresses(of: "outside", machine) == 1_000)
         #expect(machine.proxyRules?.script.contains("192.0.2.9 . tcp . 21199") == true)
         #expect(machine.core.warningCounts.isEmpty)
-    }
-
-    @Test func `beside version 0.13 an Event tells of endpoints left out`() throws {
-        var machine = try OneMachine()
-        try announce([:], 1, on: &machine)
-        createThousandEndpoints(on: &machine)
-        #expect((100..<200).contains(addresses(of: "outside", machine)))
-        #expect(machine.core.warningCounts["EndpointsTruncated"] == 1)
-        let list = machine.request(.get, "/api/v1/namespaces/default/events")
-        let events = String(decoding: machine.responses[list]?.body ?? [], as: UTF8.self)
-        #expect(events.contains("upgrade the nodes of version 0.13"))
-        try announce([GossipMember.largeTablesTag: "1"], 2, on: &machine)
-        #expect(addresses(of: "outside", machine) == 1_000)
     }
 
     @Test func `a node without a quorum reads all Services from its Store, page by page`() throws {

@@ -31,42 +31,56 @@ import Testing
         try #require(MachineName("machine-\(number)"))
     }
 
-    /// Gossip tells of a node, whose tags say whether it runs version 0.13.
-    private func meet(_ number: Int, isOld: Bool, on machine: inout OneMachine) throws {
-        var tags = ["api": "6443", "raft": "7947"]
-        if !isOld { tags["lease"] = "6000" }
+    /// Gossip tells of a node, whose tags say whether it runs a version before 0.17.0.
+    private func meet(
+        _ number: Int, isOld: Bool, incarnation: UInt64? = nil, on machine: inout OneMachine
+    ) throws {
+        var tags = ["api": "6443", "raft": "7947", "lease": "6000", "z": "1"]
+        if !isOld { tags["r"] = "1" }
         let address = PeerAddress(ip: "192.0.2.\(number)", port: 7946)
         let record = GossipMember(
-            name: try name(number), address: address, incarnation: isOld ? 1 : 2, tags: tags)
+            name: try name(number), address: address, incarnation: incarnation ?? (isOld ? 1 : 2),
+            tags: tags)
         let payload = GossipCodec.encode(GossipDatagram(.gossip, rumors: [.member(record)]))
         machine.give(.datagram(from: record.name, address: address, payload: payload))
         for _ in 0..<3 { machine.wake(after: .milliseconds(20)) }
     }
 
-    @Test func `a cluster outgrows version 0.13 only when its last such node is upgraded`() throws {
-        var machine = try OneMachine { $0.limits.membersBesideOldNodesMax = 2 }
+    @Test func `an old server enters Raft only after its upgrade, and holds up no other`() throws {
+        var machine = try OneMachine()
+        machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-2"}}"#)
         try meet(2, isOld: true, on: &machine)
-        #expect(
-            machine.core.asServer.limitRejection(of: try name(3))?.message
-                == "version 0.13 supports at most 2 nodes, and node \"machine-2\" is not known to "
-                + "run a later one; upgrade or remove it")
+        #expect(machine.core.raft.membership.learners.isEmpty)
+        #expect(machine.core.warningCounts["VersionTooOld"] == 1)
+        let list = machine.request(.get, "/api/v1/events")
+        let events = String(decoding: machine.responses[list]?.body ?? [], as: UTF8.self)
+        #expect(events.contains("upgrade through 0.17.0"))
+        try meet(3, isOld: false, on: &machine)
+        #expect(machine.core.raft.membership.learners == [try name(3)])
+        try meet(2, isOld: false, on: &machine)
+        #expect(Set(machine.core.raft.membership.learners) == [try name(2), try name(3)])
+    }
+
+    @Test func `an old server that is a member stays one`() throws {
+        var machine = try OneMachine()
+        try meet(2, isOld: false, on: &machine)
+        try meet(2, isOld: true, incarnation: 3, on: &machine)
+        #expect(machine.core.gossip[try name(2)]?.isTooOld == true)
+        #expect(machine.core.raft.membership.learners == [try name(2)])
+    }
+
+    @Test func `a node sends the tags by which 0.17.0 knows that it is not old`() throws {
+        let local = try OneMachine().core.gossip.local
+        #expect(Set(local.tags.keys).isSuperset(of: ["z", "lease", "r"]) && !local.isTooOld)
+    }
+
+    @Test func `a server that finds its place taken gets an Event`() throws {
+        var machine = try OneMachine { $0.raft.limits.membersMax = 2 }
+        try meet(2, isOld: false, on: &machine)
         machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-3"}}"#)
         try meet(3, isOld: false, on: &machine)
         #expect(machine.core.raft.membership.learners == [try name(2)])
         #expect(machine.core.warningCounts["NodeLimitReached"] == 1)
-        try meet(2, isOld: false, on: &machine)
-        #expect(machine.core.raft.membership.learners == [try name(2), try name(3)])
-        #expect(machine.core.asServer.limitRejection(of: try name(4)) == nil)
-    }
-
-    @Test func `a cluster beyond the old limit takes no old node, and still takes others`() throws {
-        var machine = try OneMachine { $0.limits.membersBesideOldNodesMax = 1 }
-        #expect(
-            machine.core.asServer.limitRejection(of: try name(2), isUpgraded: false)?.message
-                == "version 0.13 supports at most 1 nodes; upgrade podmesh on this node")
-        try meet(2, isOld: true, on: &machine)
-        try meet(3, isOld: false, on: &machine)
-        #expect(machine.core.raft.membership.learners == [try name(3)])
     }
 
     @Test func `a node that would get no Pod addresses cannot join`() throws {

@@ -139,7 +139,8 @@ struct OneMachine {
     mutating func meet(_ other: MachineName) {
         let address = PeerAddress(ip: "192.0.2.2", port: 7946)
         let record = GossipMember(
-            name: other, address: address, incarnation: 1, tags: ["api": "6443", "raft": "7947"])
+            name: other, address: address, incarnation: 1,
+            tags: ["api": "6443", "raft": "7947", "r": "1"])
         let message = GossipDatagram(.gossip, rumors: [.member(record)])
         give(.datagram(from: other, address: address, payload: GossipCodec.encode(message)))
     }

@@ -53,17 +53,15 @@ import Testing
     }
 
     @Test(arguments: [
-        ("0.16.0", "", false, false), ("0.16.0", "machine-1?", true, false),
-        ("0.16.0", "a,machine-1", false, true), ("0.15.0", "machine-1", false, false),
+        ("", false, false), ("machine-1?", true, false), ("a,machine-1", false, true),
     ])
     func `a route follows the peer's annotation`(
-        version: String, peers: String, triesTunnel: Bool, isTunnelled: Bool
+        peers: String, triesTunnel: Bool, isTunnelled: Bool
     ) throws {
         var machine = try OneMachine()
         let node = """
             {"spec": {"podCIDR": "10.244.2.0/24"},
-             "metadata": {"name": "machine-2", "annotations": {
-               "\(Node.versionAnnotation)": "\(version)", "\(TunnelPeers.annotation)": "\(peers)"}},
+             "metadata": {"name": "machine-2", "annotations": {"\(TunnelPeers.annotation)": "\(peers)"}},
              "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.2"}]}}
             """
         machine.request(.post, "/api/v1/nodes", body: node)

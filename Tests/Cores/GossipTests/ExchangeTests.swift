@@ -12,11 +12,11 @@ struct ExchangeTests {
         var now = Instant.zero
         private var outbox = Outbox<GossipEffect>()
 
-        init(tags: [String: String] = [:]) {
+        init() {
             for name in ["a", "b"] {
                 cores.append(
                     GossipCore(
-                        local: GossipCoreTests.Bench.member(name, tags: tags),
+                        local: GossipCoreTests.Bench.member(name),
                         random: Random(seed: 1), now: .zero))
             }
         }

@@ -4,8 +4,6 @@ import Testing
 
 /// Entries that no datagram holds, and tables of Kubernetes' largest size.
 struct LargeTableTests {
-    private static let tags = [GossipMember.largeTablesTag: "1"]
-
     private func service(endpoints: Int, revision: UInt64 = 1) -> AssignmentEntry {
         let all = (0..<endpoints).map {
             ServiceAssignment.ManualEndpoint(
@@ -31,7 +29,7 @@ struct LargeTableTests {
     }
 
     @Test func `a large entry that changes quickly is pushed in its newest version`() {
-        var pair = ExchangeTests.Pair(tags: Self.tags)
+        var pair = ExchangeTests.Pair()
         pair.introduce()
         pair.step(0, .wake)
         pair.messages = []
@@ -44,7 +42,7 @@ struct LargeTableTests {
     }
 
     @Test func `a newcomer gets 160,000 entries, and one more costs little`() {
-        var pair = ExchangeTests.Pair(tags: Self.tags)
+        var pair = ExchangeTests.Pair()
         pair.introduce()
         for number in 0..<160_000 { pair.step(0, .publish(Samples.entry(number))) }
         for _ in 0..<12 { pair.step(1, .compare) }
@@ -54,20 +52,5 @@ struct LargeTableTests {
         pair.step(1, .compare)
         #expect(pair.cores[1].table.count == 160_001)
         #expect(pair.messages.map(\.count).reduce(0, +) < 64 << 10)
-    }
-
-    @Test func `version 0.13 gets offers and small entries in messages that it can read`() throws {
-        var pair = ExchangeTests.Pair()
-        pair.introduce()
-        for number in 0..<5_000 { pair.step(0, .publish(Samples.entry(number))) }
-        let large = service(endpoints: 2_000)
-        pair.step(0, .publish(large))
-        pair.step(0, .compare)
-        #expect(pair.cores[1].table.count == 5_001)
-        for payload in pair.messages {
-            let message = try GossipCodec.decodeLink(payload)
-            #expect(payload.first == 6 || payload.first == 7)
-            #expect(message.rumors.count == 1 || !message.rumors.contains(.assignment(large)))
-        }
     }
 }

@@ -85,13 +85,11 @@ import Testing
         #expect(cluster.settle(), "\(cluster.pending)")
     }
 
-    @Test func `a board warns of an old leader and of a sole voter, until neither holds`() throws {
+    @Test func `a board warns of a sole voter, until it may vote`() throws {
         let cluster = try formed(seed: 45, nodes: 3, boards: [2])
         let world = cluster.world
         let leader = try #require(MachineName("machine-1"))
-        #expect(world.voterWarnings(of: 2) == [.ignored(by: leader), .soleVoter(leader)])
-        world.announceVersion(of: 0)
-        #expect(world.run(within: .seconds(15)) { world.voterWarnings(of: 2).count == 1 })
+        #expect(world.voterWarnings(of: 2) == [.soleVoter(leader)])
         #expect(world.voterWarnings(of: 0) == [.soleVoter(leader)])
         restart(2, neverVoting: false, in: world)
         #expect(world.run(within: .seconds(40)) { world.voters == [0, 1, 2] })

@@ -1,8 +1,6 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # test-upgrade's backups: the old version creates the repository, and both versions write to it.
 
-has_backups() { "$old_binary" --help | grep --quiet '^  backup '; }
-
 # mount_claim NAME: a Pod of that name on machine-3, which is the last server to be upgraded.
 mount_claim() {
     kubectl create --filename - <<END
@@ -50,8 +48,6 @@ back_up_journal() {
 # check_restore WORD [TIME]: a copy from the newest backup until then has that word.
 check_restore() {
     in_machine machine-1 podmesh backup restore --pvc notes --as "notes-$1" --yes ${2:+--at "$2"}
-    # 0.16.0 did not note whether the files changed while it read them.
-    [ "$1" = new ] || in_machine machine-1 podmesh backup accept --pvc "notes-$1"
     mount_claim "notes-$1"
     expect "the $1 cluster's data is back" test "$(kubectl exec "notes-$1" -- cat /data/word)" = "$1"
 }

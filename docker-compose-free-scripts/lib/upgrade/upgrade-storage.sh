@@ -1,7 +1,6 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # test-upgrade's replicated storage: made by the old version, and written to from machine-3.
 
-has_storage() { "$old_binary" --help | grep --quiet '^  storage '; }
 is_storage_healthy() { in_machine machine-1 podmesh storage status | grep 'is healthy'; }
 in_journal() { kubectl exec journal --request-timeout 30s -- sh -ec "$1"; }
 append_line() { in_journal "echo $1 >>/data/lines; sync /data/lines"; }

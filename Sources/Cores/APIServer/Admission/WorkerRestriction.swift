@@ -80,8 +80,10 @@ struct WorkerRestriction {
         {
             return "use another WireGuard key than it has joined with"
         }
-        if annotated.contains(Node.versionAnnotation), !node.release.supports(.workers) {
-            return "claim a version without workers"
+        if annotated.contains(Node.versionAnnotation),
+            !Release.isSupported(new.annotations[Node.versionAnnotation])
+        {
+            return "claim an unsupported version; \(Release.upgradeAdvice)"
         }
         if old == nil, !new.finalizers.isEmpty || !new.ownerReferences.isEmpty {
             return "set finalizers or owners"

@@ -98,8 +98,7 @@ package struct FailoverClass {
     /// Whether the Pod gets a ``Mobility``.
     var needsMobility: Bool { pod.mobility != nil || (isReplaceable && !mayRunTwice) }
 
-    /// Whether the Pod's node is known to stop it, and its writes, when its lease ends. Version
-    /// 0.13 stops only StatefulSet Pods, confirms no other, and starts none with a CSI volume.
+    /// Whether the Pod's node is known to stop it, and its writes, when its lease ends.
     var isFenced: Bool {
         isReplaceable && !mayRunTwice && lateWrites == nil && pod.mobility != .pending
             && pod.pod.fencedAfter != nil

@@ -67,10 +67,7 @@ enum LoadBalancerController: Controller {
                 why: "it is no longer served")
             return true
         }
-        // An older leader would never remove it.
-        guard service.isManaged,
-            state.sortedNodes.allSatisfy({ $0.release.supports(.serviceFinalizer) })
-        else { return false }
+        guard service.isManaged else { return false }
         result.propose(.addFinalizer(finalizer, to: record), why: "it is served")
         return true
     }

@@ -104,11 +104,6 @@ struct VolumeRules {
             return [Explain.Refusal(reason, isResolvable: false)]
         }
         var reasons: [String] = []
-        if open.contains(where: { $0.restoreHold != nil }), node.isWorker,
-            !node.release.supports(.workerVolumes)
-        {
-            reasons.append("node(s) were workers that need podmesh 0.17 to restore a volume")
-        }
         if !bound.allSatisfy({ $0.isReachable(from: node) }) {
             reasons.append("node(s) didn't match PersistentVolume's node affinity")
         }

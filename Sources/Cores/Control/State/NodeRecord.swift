@@ -29,7 +29,6 @@ package struct NodeRecord: Sendable, Equatable {
     /// Its daemon has announced a restart, which extends the leases of its Pods.
     let isRestarting: Bool
     let hasWatchdog: Bool
-    let release: Release
     /// Where it creates local volumes.
     let localDirectory: String
 
@@ -45,7 +44,6 @@ package struct NodeRecord: Sendable, Equatable {
         taints = node.taints
         isRestarting = node.restartNotice != nil
         hasWatchdog = node.hasWatchdog
-        release = node.release
         localDirectory = LocalProvisioner.directory(of: node)
         isUnschedulable = node.isUnschedulable
         let quantities = node.allocatable

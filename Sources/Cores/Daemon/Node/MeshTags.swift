@@ -7,7 +7,7 @@ import Objects
 struct MeshTags {
     var api: UInt16
     var raft: UInt16
-    /// Its fencing lease and margin together; nil from version 0.13.
+    /// Its fencing lease and margin together.
     var fencingTime: Span?
     /// See ``VirtualAddress/term``.
     var addressTerm: UInt64?
@@ -15,7 +15,7 @@ struct MeshTags {
     var announcedSubnets: [IPv4Network] = []
     var addressClaim: AddressClaim?
     var neverVotes: Bool = false
-    /// Differs with each start of the daemon; nil before version 0.17.
+    /// Differs with each start of the daemon.
     var run: String?
     private var isWorker: Bool
 
@@ -24,7 +24,9 @@ struct MeshTags {
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
     private static let claimKey: String = "held"
-    private static let runKey: String = "r"
+    /// Without it, version 0.17.0 takes a server for one that cannot decompress the log.
+    private static let compressionKey: String = "z"
+    fileprivate static let runKey: String = "r"
     fileprivate static let neverVoteKey: String = "nv"
 
     init(_ configuration: DaemonConfiguration) {
@@ -58,8 +60,7 @@ struct MeshTags {
 
     var tags: [String: String] {
         var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
-        tags[GossipMember.largeTablesTag] = "1"
-        tags[GossipMember.compressionTag] = "1"
+        tags[Self.compressionKey] = "1"
         tags[Self.runKey] = run
         tags[GossipMember.leaseTag] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
@@ -76,4 +77,7 @@ struct MeshTags {
 extension GossipMember {
     /// Whether the node has `raft.neverVote`.
     package var neverVotes: Bool { tags[MeshTags.neverVoteKey] != nil }
+    /// Whether it runs a version that ``Release`` rejects. Gossip carries no version, but only
+    /// 0.17.0 and later send this tag.
+    package var isTooOld: Bool { tags[MeshTags.runKey] == nil }
 }

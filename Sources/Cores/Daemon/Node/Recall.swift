@@ -41,11 +41,9 @@ package struct Recall: Sendable {
 
     /// A server's rows follow from its snapshot. Returns tombstones for the table's older rows that
     /// do not.
-    mutating func begin(
-        _ snapshot: Snapshot, deriving table: AssignmentTable, rowBytesMax: Int
-    ) -> [AssignmentEntry] {
+    mutating func begin(_ snapshot: Snapshot, deriving table: AssignmentTable) -> [AssignmentEntry] {
         self.snapshot = snapshot
-        unread = AssignmentRecovery(snapshot, rowBytesMax: rowBytesMax)
+        unread = AssignmentRecovery(snapshot)
         let gone: [AssignmentKey] = table.liveKeys.filter { !snapshot.hasRow($0) }.sorted()
         let revision: UInt64 = snapshot.revision.number
         return newer(

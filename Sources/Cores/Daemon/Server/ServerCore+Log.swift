@@ -23,7 +23,7 @@ extension ServerCore {
                 raft.membership.voters.count + raft.membership.learners.count
                     >= configuration.limits.compressionMembersMin
             {
-                compresses = node.gossip[name]?.release.supports(.compressedLog) == true
+                compresses = node.gossip[name]?.isTooOld == false
             }
             out.append(.sendRaft(to: name, address: address, message, compresses: compresses))
         case .sendToWorker(let name, let message):

@@ -67,7 +67,7 @@ package struct ServerCore: NodeRole {
     }
 
     mutating func recallRows(of snapshot: Snapshot) -> [AssignmentEntry] {
-        node.recall.begin(snapshot, deriving: node.gossip.table, rowBytesMax: rowBytesMax)
+        node.recall.begin(snapshot, deriving: node.gossip.table)
     }
 
     func mayConfirmFencing(ofRevision revision: UInt64) -> Bool { raft.isAppliedDurable }
@@ -110,10 +110,6 @@ package struct ServerCore: NodeRole {
             admitWorkers(at: now, into: &out)
         case .leave:
             isAddressStale = true
-            // A leader of version 0.13 would not wait for the longer leases of a restarting node.
-            guard raft.membership.members.allSatisfy({ honoursLeases($0) }) else {
-                return sayGoodbye(at: now)
-            }
             node.stepKubelet(.stopping, at: now)
         case .feed(let from, true, let frame): onFrame(frame, ofWorker: from, at: now, into: &out)
         case .feed(_, false, _): out.append(.mark("frame of a server rejected"))

@@ -1,14 +1,10 @@
 import APIServer
 import Base
+import Gossip
 import Objects
 
 /// Connects ``WorkerGate`` to the API and the feed.
 extension WorkerCore {
-    private static let noReviewer: StatusError = StatusError(
-        .serviceUnavailable,
-        "this worker needs a server of version 0.17 or later to authorize the request",
-        retryAfterSeconds: 1)
-
     mutating func onArrival(
         _ ticket: Ticket, _ request: APIRequest, at now: Instant,
         into out: inout Outbox<DaemonEffect>
@@ -21,10 +17,13 @@ extension WorkerCore {
         case (.reject(let error), _): out.append(.respond(ticket, .status(error)))
         case (_, nil): onRequest(ticket, request, at: now, into: &out)
         case (.serve, _): serveAuthorized(ticket, request, at: now, into: &out)
-        case (.review, let access?) where canReview:
-            askServer(.review(access), for: .client(ticket, request, access), at: now, into: &out)
         case (.review, let access?):
-            onReview(of: access, .failure(Self.noReviewer), ticket, request, at: now, into: &out)
+            if let obstacle = reviewObstacle {
+                let error: StatusError = StatusError(
+                    .serviceUnavailable, obstacle, retryAfterSeconds: 1)
+                return onReview(of: access, .failure(error), ticket, request, at: now, into: &out)
+            }
+            askServer(.review(access), for: .client(ticket, request, access), at: now, into: &out)
         }
     }
 
@@ -38,12 +37,11 @@ extension WorkerCore {
         serveAuthorized(ticket, request, at: now, into: &out)
     }
 
-    /// An older server would drop the request, and end the session at the gap.
-    private var canReview: Bool {
-        guard let upstream, let server = node.object(ObjectKey(.nodes, name: upstream.text)) else {
-            return false
-        }
-        return Node(server).release.supports(.workerKubeletAPI)
+    private var reviewObstacle: String? {
+        guard let upstream else { return "this worker has no server to authorize the request" }
+        // It would drop the request and end the session, which renews this worker's lease.
+        return node.gossip[upstream]?.isTooOld == true
+            ? Release.rejection(ofNode: upstream.text) : nil
     }
 
     /// Serves the request as if a server had forwarded it.

@@ -60,8 +60,7 @@ struct WorkerCore: NodeRole {
 
     mutating func recallRows(of snapshot: Snapshot) -> [AssignmentEntry] {
         guard let saved = savedRows.take() else {
-            return node.recall.begin(
-                snapshot, deriving: node.gossip.table, rowBytesMax: GossipLimits.entryBytesMax)
+            return node.recall.begin(snapshot, deriving: node.gossip.table)
         }
         return node.recall.begin(snapshot, rows: saved.sortedEntries, node.gossip.table)
     }

@@ -269,8 +269,6 @@ struct ContainerStreams: Sendable {
                 try? await SPDYSplice.run(source, &reader, writer) {
                     try await channel.writeAndFlush(channel.allocator.buffer(bytes: $0)).get()
                 }
-                // A relay before 0.17 drops what it still holds when it reads end-of-file.
-                try? await Task.sleep(for: .seconds(2))
                 channel.finishOutput(.forClient)
             }
         }

@@ -49,10 +49,6 @@ final class VirtualAgents {
     func follow(_ machine: VirtualMachine) {
         if agents[machine.number]?.life != machine.life {
             agents[machine.number] = Agent(machine)
-            later(on: machine) {
-                $0.world.give(
-                    .kubelet(.nodeAnnotation(Node.versionAnnotation, "0.17")), to: machine)
-            }
         }
         guard case let version = machine.core?.viewVersion,
             agents[machine.number]?.viewVersion != version

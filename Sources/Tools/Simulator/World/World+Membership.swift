@@ -48,11 +48,6 @@ extension World {
         return raft.role != .follower || raft.membership.isVoter(raft.name)
     }
 
-    /// Does what the shell of version 0.15 does at its start.
-    package func announceVersion(of number: Int) {
-        give(.kubelet(.nodeAnnotation(Node.versionAnnotation, "0.15.0")), to: machines[number])
-    }
-
     package func voterWarnings(of number: Int) -> [VoterWarning] {
         machines[number].core?.server.map(VoterWarning.all) ?? []
     }

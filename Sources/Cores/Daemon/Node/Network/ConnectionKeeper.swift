@@ -9,7 +9,7 @@ package import Services
 /// 1. A reset takes the leader's ``ConnectionVerdict``, this node's own evidence that the other
 ///    node is silent, and recent contact with a quorum. It stops when one of them ends.
 /// 2. When two nodes meet again, both probe their connections, since either may have lost sockets.
-///    Nodes before version 0.17 do not probe, so connections with them are never reset.
+///    A node that gossips no ``MeshTags/run`` would not probe, so its connections are never reset.
 package struct ConnectionKeeper: Sendable {
     /// A series of sweeps. They repeat because probes can be lost.
     private struct Series: Sendable {

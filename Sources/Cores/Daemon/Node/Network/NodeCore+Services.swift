@@ -111,18 +111,17 @@ extension NodeCore {
             routes.own.tunnelPeers[node.name], TunnelPeers(node)[configuration.name.text])
         var route: PodRoute = PodRoute(
             podCIDR: podCIDR.description, gateway: gateway.description, wireGuard: wireGuard)
-        route.isProbed = node.release.supports(.pathProbes)
         guard wireGuard == nil else { return route }
-        route.isTunnelled = !isNear || (route.isProbed && stage == .inUse)
-        route.triesTunnel = isNear && route.isProbed && stage == .trial
+        route.isTunnelled = !isNear || stage == .inUse
+        route.triesTunnel = isNear && stage == .trial
         return route
     }
 
     /// Nil until this node has a Pod CIDR, and its Store has been current.
     package var podPaths: PathMonitor.View? {
         guard let podCIDR = routes.own.podCIDR else { return nil }
-        let peers: [String: PodRoute] = routes.routesByNode.filter { name, route in
-            route.isProbed && MachineName(name).flatMap { gossip[$0] }?.status == .alive
+        let peers: [String: PodRoute] = routes.routesByNode.filter { name, _ in
+            MachineName(name).flatMap { gossip[$0] }?.status == .alive
         }
         return PathMonitor.View(podCIDR: podCIDR, peers: peers, tunnelPeers: routes.own.tunnelPeers)
     }

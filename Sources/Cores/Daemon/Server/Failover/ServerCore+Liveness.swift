@@ -59,10 +59,6 @@ extension ServerCore {
         return MachineContacts(times)
     }
 
-    func honoursLeases(_ name: MachineName) -> Bool {
-        node.gossip[name]?.release.supports(.leases) ?? false
-    }
-
     var daemonView: DaemonView {
         var result: DaemonView = DaemonView(node.store.snapshot)
         result.isCurrent = node.api.hasBeenCurrent
@@ -82,7 +78,7 @@ extension ServerCore {
         var view = VirtualAddress.View(
             leadingTerm: raft.role == .leader ? raft.term : nil,
             rivals: virtualAddress.otherHolders.filter { liveness.isAlive($0.key) }.values.sorted(),
-            mustYield: node.isLeaving || raft.leader.map { !honoursLeases($0) } ?? false,
+            mustYield: node.isLeaving,
             leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
         // The address is the original's. The settings are parsed only when it would be taken.
         if virtualAddress.term == nil, view.leadingTerm != nil, view.rivals.isEmpty,

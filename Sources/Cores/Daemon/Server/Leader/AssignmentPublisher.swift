@@ -50,7 +50,7 @@ package struct AssignmentPublisher: Sendable {
     /// Those that are labelled as being for DNS alone.
     private var headlessSlices: Set<Name> = []
 
-    /// The size of a row that all nodes take; endpoints beyond it are left out.
+    /// The size of a row; endpoints beyond it are left out.
     package var rowBytesMax: Int = GossipLimits.entryBytesMax
 
     package init() {}

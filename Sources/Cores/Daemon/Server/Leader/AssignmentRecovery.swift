@@ -13,10 +13,7 @@ struct AssignmentRecovery: Sendable {
     private var resources: ArraySlice<Resource> = [.endpointSlices, .services, .pods]
     private var cursor: Key?
 
-    init(_ snapshot: Snapshot, rowBytesMax: Int) {
-        self.snapshot = snapshot
-        publisher.rowBytesMax = rowBytesMax
-    }
+    init(_ snapshot: Snapshot) { self.snapshot = snapshot }
 
     var isDone: Bool { resources.isEmpty }
 

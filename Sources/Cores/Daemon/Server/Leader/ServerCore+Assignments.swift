@@ -7,15 +7,8 @@ import Store
 
 /// What this node publishes in the assignment table.
 extension ServerCore {
-    /// Nodes of version 0.13 ignore larger rows, and would keep the endpoints of an older one.
-    var rowBytesMax: Int {
-        node.gossip.members.sorted.contains { $0.isLive && !$0.release.supports(.largeTables) }
-            ? GossipLimits.datagramEntryBytesMax : GossipLimits.entryBytesMax
-    }
-
     /// A new leader repeats what the table should say; rows that it says already are no news.
     mutating func republishAssignments(at now: Instant) {
-        publisher.rowBytesMax = rowBytesMax
         rowReview.begin(node.gossip.table.liveKeys + publisher.keys)
         reviewRows(at: now)
     }
@@ -34,13 +27,6 @@ extension ServerCore {
 
     private func isNotable(_ row: AssignmentEntry) -> Bool {
         node.gossip.table[row.key]?.value != row.value || publisher.omittedEndpoints(of: row) > 0
-    }
-
-    /// Publishes the rows anew when the last node of version 0.13 has gone, or one has come.
-    mutating func reviewRowSize(at now: Instant) {
-        guard leadership.isControlling, !leadership.isLoading, publisher.rowBytesMax != rowBytesMax
-        else { return }
-        republishAssignments(at: now)
     }
 
     /// A row that others still held may reach the leader only after it compared its own table with
@@ -62,13 +48,11 @@ extension ServerCore {
             }
             let omitted: Int = publisher.omittedEndpoints(of: row)
             guard omitted > 0 else { continue }
-            let advice: String =
-                publisher.rowBytesMax < GossipLimits.entryBytesMax
-                ? "upgrade the nodes of version 0.13" : "split the Service"
             warn(
                 about: row.key, "EndpointsTruncated",
                 "\(omitted) endpoints get no DNS records or traffic, because they exceed the "
-                    + "limit of \(publisher.rowBytesMax) bytes for one Service; \(advice)", at: now)
+                    + "limit of \(publisher.rowBytesMax) bytes for one Service; split the Service",
+                at: now)
         }
     }
 
@@ -103,8 +87,7 @@ extension ServerCore {
     mutating func recoverServices(at now: Instant) {
         // Where nobody speaks of Services, an old Store is better than none.
         if wakeServices(at: now), node.observed.hasStarted || !node.services.areServicesKnown {
-            node.services.recovery = AssignmentRecovery(
-                node.store.snapshot, rowBytesMax: rowBytesMax)
+            node.services.recovery = AssignmentRecovery(node.store.snapshot)
         }
         publishMissingAssignments(at: now)
     }

@@ -19,23 +19,8 @@ extension ServerCore {
         return WorkerProfile(profile ?? [:])
     }
 
-    /// Why the cluster can have no workers yet: an older server would take one for its like.
-    package var workerObstacle: StatusError? {
-        let old: MachineRecord? = node.identities.servers.first { server in
-            let json: JSON? = node.object(ObjectKey(.nodes, name: server.name.text))
-            return server.hasEntered && !Node(json ?? [:]).release.supports(.workers)
-        }
-        return old.map {
-            StatusError(
-                .forbidden,
-                "workers need version 0.16 on every server, and \"\($0.name)\" is not known to run "
-                    + "it; upgrade or remove that node")
-        }
-    }
-
     /// A worker's address and key are its alone, or it could take another node's traffic.
     func checkWorker(_ name: MachineName, _ profile: WorkerProfile) throws(StatusError) {
-        if let workerObstacle { throw workerObstacle }
         guard !raft.membership.contains(name) else {
             throw StatusError(
                 .serviceUnavailable, "\"\(name)\" is still leaving the Raft group; try again",
@@ -60,8 +45,7 @@ extension ServerCore {
 
     /// Nil when the newcomer may have its certificates; otherwise what to tell it.
     package func refusal(
-        ofNewcomer name: MachineName, tokenID: String, isUpgraded: Bool = true,
-        isTokenSecret: (String) -> Bool
+        ofNewcomer name: MachineName, tokenID: String, isTokenSecret: (String) -> Bool
     ) -> StatusError? {
         let secret: JSON
         do throws(StatusError) {
@@ -85,8 +69,7 @@ extension ServerCore {
                         + " \(TokenAdvice.text(for: Self.workerProfile(ofToken: secret)))")
             }
         }
-        return limitRejection(of: name, isUpgraded: isUpgraded)
-            ?? node.identities.refusal(ofNewcomer: name, identityView)
+        return limitRejection(of: name) ?? node.identities.refusal(ofNewcomer: name, identityView)
     }
 
     /// The Secret of a token that admits nodes. It needs only a snapshot, so that strangers can be
@@ -117,7 +100,7 @@ extension ServerCore {
 
     /// Nil when the cluster has room for the node. Nodes that were admitted a moment ago count,
     /// or all that join at once would get the same last place.
-    package func limitRejection(of name: MachineName, isUpgraded: Bool = true) -> StatusError? {
+    package func limitRejection(of name: MachineName) -> StatusError? {
         let peers: [GossipMember] = node.gossip.sortedMembers
         let admitted: [MachineRecord] = node.identities.records.values.filter {
             !$0.hasEntered && !$0.isRemoved
@@ -126,8 +109,7 @@ extension ServerCore {
         let others: Set<MachineName> = Set(
             raft.membership.members + peers.filter(\.isLive).map(\.name) + admitted.map(\.name)
         ).subtracting([name])
-        return NodeLimit(configuration, membership: raft.membership, peers: peers)
-            .rejection(beside: others.count, isUpgraded: isUpgraded)
+        return NodeLimit(configuration).rejection(beside: others.count)
     }
 
     /// That the token is still what this machine knows. One that lags may know a token that was

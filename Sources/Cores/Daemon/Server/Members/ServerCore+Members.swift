@@ -35,13 +35,10 @@ extension ServerCore {
         perform(liveness.onGossip(located, at: now), at: now)
         membership.noteStatus(member.name, member.status, at: now)
         membership.noteTags(of: member, at: now)
-        reviewRowSize(at: now)
         virtualAddress.otherHolders[member.name] = MeshTags(member.tags)?.addressTerm
         stepRaft(.worker(member.name, isKnown: member.isWorker), at: now)
-        // An upgrade may lift the limit for nodes that wait.
-        if raft.membership.learners.count + raft.membership.voters.count
-            >= configuration.limits.membersBesideOldNodesMax
-        {
+        // It may have been upgraded.
+        if !member.isWorker, !raft.membership.contains(member.name) {
             membership.lookAgain(at: now)
         }
         guard member.status != previous else { return }
@@ -69,10 +66,14 @@ extension ServerCore {
         membership.didLook()
         guard raft.role == .leader, !node.isLeaving else { return membership.stopLeading() }
         let peers: [GossipMember] = node.gossip.sortedMembers.filter { !$0.isWorker }
-        let limit: NodeLimit = NodeLimit(configuration, membership: raft.membership, peers: peers)
+        let limit: NodeLimit = NodeLimit(configuration)
+        // An old node that is a member stays one, since the quorum may depend on it.
+        let eligible: [GossipMember] = peers.filter {
+            !$0.isTooOld || raft.membership.contains($0.name)
+        }
         var view = MembershipPolicy.View(
             name: configuration.name, membership: raft.membership,
-            members: peers.filter(limit.allows), caughtUp: raft.caughtUpLearners(at: now),
+            members: eligible, caughtUp: raft.caughtUpLearners(at: now),
             barred: node.identities.removed.union(node.identities.workers),
             votersWanted: configuration.votersWanted, membersMax: limit.membersMax)
         view.upToDate = Set(raft.upToDateMembers(at: now))
@@ -89,11 +90,13 @@ extension ServerCore {
     ) {
         let members: Set<MachineName> = Set(raft.membership.members)
         for peer in peers where peer.isLive && !members.contains(peer.name) {
-            let isUpgraded: Bool = peer.release.supports(.largeClusters)
-            guard let obstacle = limit.obstacle(beside: members.count, isUpgraded: isUpgraded)
-            else { continue }
             let key: ObjectKey = ObjectKey(.nodes, name: peer.name.text)
-            stepControl(.warning(key, reason: "NodeLimitReached", message: obstacle), at: now)
+            if peer.isTooOld {
+                let message: String = Release.rejection(ofNode: key.name)
+                stepControl(.warning(key, reason: "VersionTooOld", message: message), at: now)
+            } else if let obstacle = limit.obstacle(beside: members.count) {
+                stepControl(.warning(key, reason: "NodeLimitReached", message: obstacle), at: now)
+            }
         }
     }
 }

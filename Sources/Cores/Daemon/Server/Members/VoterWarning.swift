@@ -1,12 +1,9 @@
 package import Base
 import Gossip
-import Objects
 import Raft
 
 /// Where `raft.neverVote` is not in effect, or leaves the cluster without a voter to spare.
 package enum VoterWarning: Sendable, Equatable {
-    /// This node has the setting, and the leader is older than version 0.15.
-    case ignored(by: MachineName)
     /// This node has the setting, and has not been demoted yet.
     case stillVoting
     /// There are nodes for three voters, but too many have the setting.
@@ -15,15 +12,8 @@ package enum VoterWarning: Sendable, Equatable {
     package static func all(of core: ServerCore) -> [VoterWarning] {
         var warnings: [VoterWarning] = []
         let membership: RaftMembership = core.raft.membership
-        if core.configuration.neverVotes {
-            if let leader = core.raft.leader, leader != core.configuration.name,
-                let node = core.node.object(ObjectKey(.nodes, name: leader.text)),
-                !Node(node).release.supports(.neverVote)
-            {
-                warnings.append(.ignored(by: leader))
-            } else if membership.isVoter(core.configuration.name) {
-                warnings.append(.stillVoting)
-            }
+        if core.configuration.neverVotes, membership.isVoter(core.configuration.name) {
+            warnings.append(.stillVoting)
         }
         let members: [MachineName] = membership.members
         let excluded: Set<MachineName> = Set(
@@ -39,9 +29,6 @@ package enum VoterWarning: Sendable, Equatable {
 
     package var message: String {
         switch self {
-        case .ignored(let leader):
-            "the leader \(leader) is older than version 0.15 and ignores raft.neverVote, so this "
-                + "node may vote and lead"
         case .stillVoting:
             "this node has raft.neverVote, but votes until other nodes can form a quorum without it"
         case .soleVoter(let voter):
@@ -52,7 +39,6 @@ package enum VoterWarning: Sendable, Equatable {
 
     package var fix: String {
         switch self {
-        case .ignored: "upgrade podmesh on all nodes"
         case .stillVoting: "if this lasts more than a minute, start or join nodes that may vote"
         case .soleVoter: "join more nodes, or remove the setting until three may vote"
         }
