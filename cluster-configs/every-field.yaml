@@ -188,11 +188,6 @@ control:
     nodeMonitorGraceSeconds: 50
     # Spreads replicas again after an outage. It applies to the whole cluster.
     respread: true
-    # false: connections to and from a failed node's Pods are not reset, as before 0.17. It applies
-    # to the whole cluster.
-    resetConnections: true
-    # Releases the Leases of Pods that have stopped. It applies to the whole cluster.
-    releaseLeases: true
     # true: StatefulSet and Recreate Pods fail over even while the cluster has one voter, and stop
     # when that voter fails. It applies to the whole cluster.
     fenceWithOneVoter: false

@@ -29,8 +29,6 @@ package struct ClusterSettings: KubernetesObject {
         /// The text of ``FixedNames``.
         case dnsHosts = "dns.hosts"
         case respread = "control.respread"
-        case resetConnections = "control.resetConnections"
-        case releaseLeases = "control.releaseLeases"
         case fenceWithOneVoter = "control.fenceWithOneVoter"
         case denyExternalIPs = "control.denyServiceExternalIPs"
         case resticRepository = "restic.repository"
@@ -68,10 +66,6 @@ package struct ClusterSettings: KubernetesObject {
     package var isTraefikEnabled: Bool { isEnabled(.traefik) }
 
     package var isRespreadEnabled: Bool { self[.respread] != "false" }
-
-    package var resetsConnections: Bool { self[.resetConnections] != "false" }
-
-    package var releasesLeases: Bool { self[.releaseLeases] != "false" }
 
     package func isEnabled(_ field: Field) -> Bool {
         self[field].map { $0 == "true" } ?? list(.enabledByDefault).contains(field.rawValue)

@@ -27,6 +27,14 @@ final class ConfigurationReader {
     private let path: String
     private let mapping: Node.Mapping?
     private var known: [String] = []
+    /// Those that ``finish()`` has found, here and in the sections.
+    private(set) var retiredFields: [String] = []
+
+    /// Fields that an earlier version documented. They are ignored, so that its file still starts
+    /// the daemon.
+    private static let retired: [(path: String, name: String)] = [
+        ("control.", "resetConnections"), ("control.", "releaseLeases"),
+    ]
 
     init(file: String, path: String = "", node: Node?) throws(ConfigurationError) {
         self.file = file
@@ -155,6 +163,7 @@ final class ConfigurationReader {
             file: file, path: "\(path)\(name).", node: node(name))
         try read(reader)
         try reader.finish()
+        retiredFields += reader.retiredFields
     }
 
     /// Refuses the first field that was never asked for.
@@ -162,6 +171,10 @@ final class ConfigurationReader {
         guard let mapping else { return }
         for (key, _) in mapping where !known.contains(key.string ?? "") {
             let name = key.string ?? "?"
+            if Self.retired.contains(where: { $0 == (path, name) }) {
+                retiredFields.append(path + name)
+                continue
+            }
             let nearest = known.min { editDistance($0, name) < editDistance($1, name) }
             throw unknown(key, nearest: nearest)
         }

@@ -39,6 +39,7 @@ extension MachineConfiguration {
         try readFailureDetection(reader)
         try readSections(reader)
         try reader.finish()
+        retiredFields = reader.retiredFields
     }
 
     /// The profile sets defaults; the fields of the sections still override them.
@@ -106,8 +107,6 @@ extension MachineConfiguration {
             control.nodeMonitorGraceSeconds = try section.integer(
                 "nodeMonitorGraceSeconds", or: control.nodeMonitorGraceSeconds, in: 0...3_600)
             control.isRespreadEnabled = try section.bool("respread")
-            control.resetsConnections = try section.bool("resetConnections")
-            control.releasesLeases = try section.bool("releaseLeases")
             control.fencesWithOneVoter = try section.bool("fenceWithOneVoter")
             control.deniesExternalIPs = try section.bool("denyServiceExternalIPs")
         }

@@ -12,8 +12,6 @@ extension MachineConfiguration {
         fields[.traefik] = addOns.isTraefikEnabled?.description
         fields[.dnsHosts] = dns.hosts
         fields[.respread] = control.isRespreadEnabled?.description
-        fields[.resetConnections] = control.resetsConnections?.description
-        fields[.releaseLeases] = control.releasesLeases?.description
         fields[.fenceWithOneVoter] = control.fencesWithOneVoter?.description
         fields[.denyExternalIPs] = control.deniesExternalIPs?.description
         return fields.filter { !$0.value.isEmpty }

@@ -32,6 +32,8 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var logLevel = "info"
     /// The daemon's nice value; 0 leaves it as it was started.
     package var niceness = -10
+    /// The fields of the file that no longer have an effect.
+    package var retiredFields: [String] = []
 
     package struct API: Sendable, Equatable {
         /// The HTTPS port of the Kubernetes API.
@@ -228,10 +230,6 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var nodeMonitorGraceSeconds: Int = 50
         /// Applies to the whole cluster; nil leaves it to other nodes.
         package var isRespreadEnabled: Bool?
-        /// Likewise.
-        package var resetsConnections: Bool?
-        /// Likewise.
-        package var releasesLeases: Bool?
         /// Likewise.
         package var fencesWithOneVoter: Bool?
         /// Likewise.

@@ -123,14 +123,4 @@ import Testing
         try renew("a", by: "a")
         #expect(lease.recordedRenewal == nil)
     }
-
-    @Test mutating func `the setting removes the record at the next renewal`() throws {
-        try renew("a", by: "a")
-        try api.expect(
-            .post, "/api/v1/namespaces/kube-system/configmaps",
-            ["metadata": ["name": "podmesh-settings"], "data": ["control.releaseLeases": "false"]],
-            code: 201)
-        try renew("a", by: "a")
-        #expect(lease.recordedRenewal == nil)
-    }
 }

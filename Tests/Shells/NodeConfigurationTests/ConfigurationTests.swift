@@ -25,6 +25,18 @@ struct ConfigurationTests {
         #expect(configuration.clientAddress == "192.0.2.11")
     }
 
+    @Test func `a retired field is ignored, and an unknown one beside it is an error`() throws {
+        let head = "name: a\naddress: 192.0.2.11\n"
+        var retired = try read(head + "control: {resetConnections: false, releaseLeases: true}")
+        #expect(retired.retiredFields == ["control.resetConnections", "control.releaseLeases"])
+        retired.retiredFields = []
+        #expect(try retired == read(head))
+        #expect(
+            refusal(of: head + "control: {releaseLeases: true, release: true}")
+                .contains("unknown field \"control.release\""))
+        #expect(refusal(of: head + "releaseLeases: true").contains("unknown field"))
+    }
+
     @Test func theVirtualAddressIsWhatClientsAreGiven() throws {
         let configuration = try read(
             "name: a\naddress: 192.0.2.11\napi: {virtualAddress: 192.0.2.10}\n")

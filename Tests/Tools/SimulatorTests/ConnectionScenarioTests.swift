@@ -133,17 +133,6 @@ import Testing
         #expect(isUntouched(cluster) && cluster.settle(), "\(cluster.pending)")
     }
 
-    @Test func `the setting turns resets off, on workers too`() throws {
-        let cluster = try running(workers: 1)
-        cluster.configure(.resetConnections, "false")
-        cluster.world.run(for: .seconds(2))
-        cluster.world.crash(2)
-        cluster.world.run(for: .seconds(10))
-        cluster.world.boot(2)
-        cluster.world.run(for: .seconds(10))
-        #expect(isUntouched(cluster))
-    }
-
     @Test func `a waiting Pod's connections go when it is evicted`() throws {
         let cluster = try running()
         cluster.world.crash(2)

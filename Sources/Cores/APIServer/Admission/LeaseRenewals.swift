@@ -26,9 +26,9 @@ extension Evaluation {
         else { return nil }
         let isSameHolder: Bool = lease.holder.isExactly(old.holder)
         if isSameHolder, time == old.renewTime { return old.recordedRenewal }
-        guard let bound = tokenPod, let pod = unfinishedPod(bound.key, uid: bound.uid),
-            releasesLeases
-        else { return nil }
+        guard let bound = tokenPod, let pod = unfinishedPod(bound.key, uid: bound.uid) else {
+            return nil
+        }
         // A Pod may hand a Lease to somebody else, so an identity that is not its name counts only
         // from the first renewal on.
         let isOwnName: Bool =
@@ -48,9 +48,5 @@ extension Evaluation {
         guard let document = snapshot[key.storeKey] else { return nil }
         let pod: Pod = Pod(document.json)
         return pod.uid == uid && !pod.isFinished ? pod : nil
-    }
-
-    private var releasesLeases: Bool {
-        ClusterSettings(snapshot[ClusterSettings.key.storeKey]?.json ?? [:]).releasesLeases
     }
 }

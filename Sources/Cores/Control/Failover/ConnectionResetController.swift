@@ -16,7 +16,6 @@ package enum ConnectionResetController: Controller {
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
         if change.key.resource == .nodes { return [change.key] }
-        if change.key == ClusterSettings.key { return state.keys(.nodes) }
         guard change.key.resource == .pods, let pod = state.pod(change.key) ?? change.oldPod
         else { return [] }
         let original: PodRecord? = pod.replaces.flatMap {
@@ -33,9 +32,7 @@ package enum ConnectionResetController: Controller {
         var result: Reconciliation = Reconciliation()
         var verdict: ConnectionVerdict = ConnectionVerdict()
         // Waiting for the Node's condition keeps this write from conflicting with its taint.
-        if state.isMachineLost(key.name), node.readiness == "Unknown",
-            ClusterSettings(state.record(ClusterSettings.key)?.json ?? [:]).resetsConnections
-        {
+        if state.isMachineLost(key.name), node.readiness == "Unknown" {
             verdict = self.verdict(on: node, in: state, context, &result)
         }
         if let patch = verdict.patch(of: node) {

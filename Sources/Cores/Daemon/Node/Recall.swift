@@ -41,7 +41,8 @@ package struct Recall: Sendable {
 
     /// A server's rows follow from its snapshot. Returns tombstones for the table's older rows that
     /// do not.
-    mutating func begin(_ snapshot: Snapshot, deriving table: AssignmentTable) -> [AssignmentEntry] {
+    mutating func begin(_ snapshot: Snapshot, deriving table: AssignmentTable) -> [AssignmentEntry]
+    {
         self.snapshot = snapshot
         unread = AssignmentRecovery(snapshot)
         let gone: [AssignmentKey] = table.liveKeys.filter { !snapshot.hasRow($0) }.sorted()

@@ -51,7 +51,6 @@ package struct ConnectionKeeper: Sendable {
     /// How long a node is silent on average before gossip suspects it.
     private let suspicionLag: Span
     private let suspicionMin: Span
-    private var isEnabled: Bool = true
     private var peers: [String: Peer] = [:]
     private var contact: Instant?
     /// The nodes whose verdict is not carried out yet, and those for which that is under way.
@@ -73,11 +72,6 @@ package struct ConnectionKeeper: Sendable {
     }
 
     // MARK: Inputs
-
-    package mutating func setEnabled(_ isEnabled: Bool) {
-        if isEnabled != self.isEnabled { deadline = .zero }
-        self.isEnabled = isEnabled
-    }
 
     /// - Parameter node: nil if the Node was deleted.
     package mutating func note(_ node: Node?, named other: String, at now: Instant) {
@@ -180,7 +174,6 @@ package struct ConnectionKeeper: Sendable {
     package mutating func wake(at now: Instant, lastHeard: (String) -> Instant?) -> ConnectionSweep?
     {
         var sweep: ConnectionSweep = ConnectionSweep()
-        if !isEnabled { probes = [:] }
         let isProbing: Bool = !probes.isEmpty
         var isDue: Bool = addResets(to: &sweep, at: now, lastHeard)
         addProbes(to: &sweep, at: now, lastHeard)
@@ -201,7 +194,7 @@ package struct ConnectionKeeper: Sendable {
 
     /// Returns from when the node's verdict is carried out if it stays silent, or nil for never.
     private func start(for other: String, _ lastHeard: (String) -> Instant?) -> Instant? {
-        guard isEnabled, let peer = peers[other], let verdict = peer.verdict, peer.run != nil
+        guard let peer = peers[other], let verdict = peer.verdict, peer.run != nil
         else { return nil }
         let heard: Instant = lastHeard(other) ?? .zero
         // Gossip may reach a node by a detour, while neither the leader nor this node does.

@@ -88,7 +88,6 @@ extension NodeCore {
         let settings: ClusterSettings = ClusterSettings(object(ClusterSettings.key) ?? [:])
         routes.rehearsal.current = Rehearsal(settings)
         stepKubelet(.settings(settings), at: now)
-        connections.setEnabled(settings.resetsConnections)
         services.setFixedNames(settings[.dnsHosts])
         reloadLoadBalancer()
     }

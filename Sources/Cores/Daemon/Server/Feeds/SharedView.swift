@@ -115,8 +115,8 @@ struct SharedView: Sendable {
         case "pods" where hasPolicies: return Self.place(of: Pod(json), name)
         case "configmaps":
             let fields: [ClusterSettings.Field] = [
-                .loadBalancer, .pool, .allNodeAddresses, .enabledByDefault, .resetConnections,
-                .dnsHosts, .rehearsal, .rehearsalAllows, .expectedData,
+                .loadBalancer, .pool, .allNodeAddresses, .enabledByDefault, .dnsHosts,
+                .rehearsal, .rehearsalAllows, .expectedData,
             ]
             return Self.parts(name + fields.map { ["data", $0.rawValue] }, of: json)
         case Keyring.key.resource:
