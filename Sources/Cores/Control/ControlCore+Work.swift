@@ -201,6 +201,7 @@ extension ControllerName {
         case .definitions: DefinitionController.self
         case .apiServices: APIServiceController.self
         case .eventExpiry: EventExpiryController.self
+        case .migrations: MigrationController.self
         }
     }
 }

@@ -59,6 +59,7 @@ extension WorkItem {
         case (.job, .jobs, .delete): .account(.ttlAfterFinished)
         case (.endpoints, .endpointSlices, _): .account(.endpointSlice)
         case (.storageProtection, .persistentVolumes, _): .account(.pvProtection)
+        case (.migrations, .persistentVolumes, _): .account(.pvBinder)
         case (.serviceAccount, .configMaps, _): .account(.rootCAPublisher)
         case (.serviceAddresses, .ipAddresses, _): .apiServer
         default: user
@@ -67,7 +68,8 @@ extension WorkItem {
 
     var user: ControlUser {
         switch controller {
-        case .bootstrap, .flowSchemas, .definitions, .apiServices, .eventExpiry: .apiServer
+        case .bootstrap, .flowSchemas, .definitions, .apiServices, .eventExpiry, .migrations:
+            .apiServer
         case .nodeLifecycle, .nodeAddresses, .leaseRelease, .relocation, .connectionResets, .drain,
             .mobility, .warmImages, .encryption:
             .account(.node)

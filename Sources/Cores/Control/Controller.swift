@@ -50,6 +50,7 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case definitions
     case apiServices
     case eventExpiry
+    case migrations
 
     package static func < (left: ControllerName, right: ControllerName) -> Bool {
         left.rawValue < right.rawValue

@@ -25,7 +25,7 @@ import Testing
             "metadata": ["name": .string(name), "labels": .object([label: "onstart"])],
         ]
         cluster.user { $0.must(.create(.apiServices, document)) }
-        cluster.settle()
+        cluster.recordMigration(nil)
         let isKept = cluster.api[ObjectKey(.apiServices, name: name)]?.object != nil
         #expect(isKept == (label == "app"))
     }

@@ -351,10 +351,12 @@ import Testing
         func isUsed(without annotation: String) -> Bool {
             let patch: JSON = ["metadata": ["annotations": [annotation: .null]]]
             harness.user { $0.must(.patch(volume, patch)) }
-            harness.settle()
+            harness.recordMigration(nil)
             return harness.api[volume]?["metadata"]?["annotations"]?["podmesh.io/created"] != nil
         }
         #expect(isUsed(without: "podmesh.io/tracked") == (abs(minutes) > 10))
+        let record = harness.api[MigrationController.key]?["metadata"]?["annotations"]
+        #expect(abs(minutes) > 10 || record?[MigrationController.annotation] == "1")
         harness.run(for: .minutes(17))
         #expect(isUsed(without: "other"))
         #expect(!isUsed(without: "podmesh.io/created"))

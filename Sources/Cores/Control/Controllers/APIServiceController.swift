@@ -41,11 +41,6 @@ package enum APIServiceController: Controller {
             return result
         }
         guard !record.isBeingDeleted else { return .nothing }
-        if DefaultAPIServices.isObsolete(record) {
-            var result: Reconciliation = Reconciliation()
-            result.propose(.delete(key, uid: record.uid), why: "metrics-server brings its own")
-            return result
-        }
         if record.labels[DefaultAPIServices.label] == DefaultAPIServices.whileServed {
             var result = Reconciliation()
             guard let wanted else {

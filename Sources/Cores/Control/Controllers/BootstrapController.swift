@@ -37,16 +37,16 @@ package enum BootstrapController: Controller {
         var result = Reconciliation()
         for namespace in namespaces
         where state.record(ObjectKey(.namespaces, name: namespace)) == nil {
+            var metadata: JSON = [
+                "name": .string(namespace),
+                "labels": ["kubernetes.io/metadata.name": .string(namespace)],
+            ]
+            if namespace == MigrationController.key.name {
+                metadata["annotations"] = MigrationController.record()
+            }
             result.propose(
                 .create(
-                    .namespaces,
-                    [
-                        "apiVersion": "v1", "kind": "Namespace",
-                        "metadata": [
-                            "name": .string(namespace),
-                            "labels": ["kubernetes.io/metadata.name": .string(namespace)],
-                        ],
-                    ]),
+                    .namespaces, ["apiVersion": "v1", "kind": "Namespace", "metadata": metadata]),
                 why: "every cluster has it")
         }
         ensureDefaults(in: state, context, &result)

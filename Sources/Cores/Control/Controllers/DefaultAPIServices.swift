@@ -8,16 +8,10 @@ enum DefaultAPIServices {
     /// It is as it was made as long as something is served under it.
     static let whileServed = "true"
     /// It is made when it is missing, and otherwise left to its users.
-    private static let onStart = "onstart"
+    static let onStart = "onstart"
 
     /// It is served without an APIService, which would keep Helm from installing metrics-server.
     private static let metricsGroup: String = "metrics.k8s.io"
-
-    /// Whether an older version has created it, and this one would not.
-    static func isObsolete(_ record: ObjectRecord) -> Bool {
-        record.key.name == "v1beta1.\(metricsGroup)" && record.labels == [label: onStart]
-            && record.spec["service"] == nil
-    }
 
     static let all = GroupVersionPriority.builtIn.filter { $0.group != metricsGroup }.map {
         document(group: $0.group, version: $0.version, $0.ofGroup, $0.ofVersion, onStart)

@@ -8,7 +8,6 @@ package enum VolumeUseController: Controller {
     package static func keys(
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
-        if change.key.resource == .persistentVolumes { return [change.key] }
         guard change.key.resource == .pods, state.pod(change.key)?.claims.isEmpty == false
         else { return [] }
         return [change.key]
@@ -17,7 +16,6 @@ package enum VolumeUseController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard key.resource == .pods else { return adopt(key, in: state, at: context.wall) }
         guard let pod = state.pod(key) else { return .nothing }
         var result: Reconciliation = Reconciliation()
         for claim in pod.claims.compactMap(state.claim) {
@@ -32,31 +30,6 @@ package enum VolumeUseController: Controller {
                     volume.key, ["metadata": ["uid": .string(volume.uid), "annotations": mark]]),
                 why: "a Pod has used it")
         }
-        return result
-    }
-
-    /// A volume from before version 0.17 was provisioned for a Pod that had been scheduled. So it
-    /// counts as used, once that Pod has had time to start. Its age counts either way, since the
-    /// leader's clock may be behind.
-    private static func adopt(_ key: ObjectKey, in state: ClusterState, at now: WallTime)
-        -> Reconciliation
-    {
-        guard let volume = state.record(key), LocalProvisioner.node(of: volume.json) != nil,
-            volume.metadata.annotations[LocalProvisioner.trackedAnnotation] == nil
-        else { return .nothing }
-        var result: Reconciliation = Reconciliation()
-        guard max(now - volume.createdAt, volume.createdAt - now) > .minutes(10) else {
-            result.requeue(after: .minutes(1))
-            return result
-        }
-        var marks: JSON = [LocalProvisioner.trackedAnnotation: "true"]
-        let claim: ClaimRecord? = VolumeRecord(volume).claim.flatMap(state.claim)
-        if claim?.record.metadata.controller?.kind != "Pod" {
-            marks[LocalProvisioner.createdAnnotation] = "true"
-        }
-        result.propose(
-            .patch(key, ["metadata": ["uid": .string(volume.uid), "annotations": marks]]),
-            why: "an earlier version has provisioned it")
         return result
     }
 
