@@ -44,7 +44,7 @@ extension Node {
     package static let wireGuardAnnotation: String = "podmesh.io/wireguard"
 
     /// The ports that host processes use on the node's address; nil until the node has reported
-    /// them, which version 0.13 never does.
+    /// them.
     package var listeningPorts: Set<TransportPort>? {
         annotation(Self.listeningPortsAnnotation).map {
             Set($0.splitBytes(separator: ",").compactMap(TransportPort.init))

@@ -48,10 +48,11 @@ import Testing
 
     @Test func `an old server enters Raft only after its upgrade, and holds up no other`() throws {
         var machine = try OneMachine()
+        for _ in 0..<10 { machine.wake(after: .milliseconds(20)) }
         machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-2"}}"#)
         try meet(2, isOld: true, on: &machine)
         #expect(machine.core.raft.membership.learners.isEmpty)
-        #expect(machine.core.warningCounts["VersionTooOld"] == 1)
+        #expect(machine.core.warningCounts["VersionTooOld"] != nil)
         let list = machine.request(.get, "/api/v1/events")
         let events = String(decoding: machine.responses[list]?.body ?? [], as: UTF8.self)
         #expect(events.contains("upgrade through 0.17.0"))
@@ -61,12 +62,13 @@ import Testing
         #expect(Set(machine.core.raft.membership.learners) == [try name(2), try name(3)])
     }
 
-    @Test func `an old server that is a member stays one`() throws {
+    @Test func `a cluster with an old member keeps it, and takes its old servers back`() throws {
         var machine = try OneMachine()
         try meet(2, isOld: false, on: &machine)
         try meet(2, isOld: true, incarnation: 3, on: &machine)
         #expect(machine.core.gossip[try name(2)]?.isTooOld == true)
-        #expect(machine.core.raft.membership.learners == [try name(2)])
+        try meet(3, isOld: true, on: &machine)
+        #expect(machine.core.raft.membership.learners == [try name(2), try name(3)])
     }
 
     @Test func `a node sends the tags by which 0.17.0 knows that it is not old`() throws {

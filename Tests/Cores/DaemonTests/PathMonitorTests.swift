@@ -61,7 +61,8 @@ import Testing
         var machine = try OneMachine()
         let node = """
             {"spec": {"podCIDR": "10.244.2.0/24"},
-             "metadata": {"name": "machine-2", "annotations": {"\(TunnelPeers.annotation)": "\(peers)"}},
+             "metadata": {"name": "machine-2", "annotations": {
+               "\(TunnelPeers.annotation)": "\(peers)"}},
              "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.2"}]}}
             """
         machine.request(.post, "/api/v1/nodes", body: node)

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154,SC2016 # Variables are set by test-vms, or on the VMs.
+# shellcheck shell=sh disable=SC2154 # Variables are set by test-vms.
 # The part of test-vms that upgrades from an earlier package.
 
 # Upgrades the running cluster node by node.

@@ -14,7 +14,6 @@ package enum SharedVolumes {
     package static let fileSystem: String = "shared"
     package static let metadataPool: String = "shared-metadata"
     package static let dataPool: String = "shared-data"
-    /// Nodes before 0.17.0 reject it, and so never format the image.
     package static let fsType: String = "ceph"
     /// Of one file's extended attributes, as on ext4.
     package static let attributeBytesMax: Int = 4_096

@@ -27,7 +27,7 @@ package enum DNSSocketHolder {
         Systemd.leaveUnit(forCgroup: name, process: holder)
     }
 
-    /// The holder's work. If no daemon follows, it leaves port 53 to others, such as version 0.13.
+    /// The holder's work. If no daemon follows, it leaves port 53 to others.
     package static func run(listener: Int32, sockets: [Int32]) throws(ShellError) {
         guard !SocketHandover.give(sockets, through: listener, within: lifetime) else { return }
         try DNSRedirect.remove()

@@ -20,7 +20,7 @@ package struct AddressAnnouncer: Sendable {
 
     private struct Peer: Equatable {
         var subnets: [IPv4Network]
-        /// Nil from version 0.14, which goes by rank alone.
+        /// While a peer tells none, all go by rank alone.
         var claim: AddressClaim?
         /// Until when it keeps its addresses, although its daemon has stopped.
         var awayUntil: Instant?

@@ -67,10 +67,9 @@ extension ServerCore {
         guard raft.role == .leader, !node.isLeaving else { return membership.stopLeading() }
         let peers: [GossipMember] = node.gossip.sortedMembers.filter { !$0.isWorker }
         let limit: NodeLimit = NodeLimit(configuration)
-        // An old node that is a member stays one, since the quorum may depend on it.
-        let eligible: [GossipMember] = peers.filter {
-            !$0.isTooOld || raft.membership.contains($0.name)
-        }
+        // While an old member remains, the cluster is an old one, and needs its other servers.
+        let isOldCluster: Bool = peers.contains { $0.isTooOld && raft.membership.contains($0.name) }
+        let eligible: [GossipMember] = peers.filter { isOldCluster || !$0.isTooOld }
         var view = MembershipPolicy.View(
             name: configuration.name, membership: raft.membership,
             members: eligible, caughtUp: raft.caughtUpLearners(at: now),
