@@ -1,5 +1,5 @@
 package import APISchema
-package import Base
+import Base
 package import JSON
 
 /// A view of `v1.Node`.
