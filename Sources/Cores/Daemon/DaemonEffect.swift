@@ -50,7 +50,7 @@ package enum DaemonEffect: Sendable {
     indirect case saveView(SavedView)
 
     // The log.
-    /// `compresses` is set for an append to a node that can decompress it.
+    /// `compresses` is set for an append in a large Raft group.
     case sendRaft(to: MachineName, address: PeerAddress, RaftMessage, compresses: Bool)
     case persist(RaftPersist)
     /// Encode the Store and save it as the newest snapshot; answer `.snapshotSaved` or

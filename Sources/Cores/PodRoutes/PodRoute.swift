@@ -10,8 +10,6 @@ package struct PodRoute: Hashable, Sendable {
     package var isTunnelled: Bool
     /// Set when both machines encrypt; that takes the place of the tunnel.
     package var wireGuard: WireGuardEndpoint?
-    /// The other node takes part in what ``PathMonitor`` does.
-    package var isProbed: Bool = false
     /// The tunnel is set up beside the direct route, and carries only probes.
     package var triesTunnel: Bool = false
 

@@ -351,23 +351,20 @@ import Testing
         func isUsed(without annotation: String) -> Bool {
             let patch: JSON = ["metadata": ["annotations": [annotation: .null]]]
             harness.user { $0.must(.patch(volume, patch)) }
-            harness.settle()
+            harness.recordMigration(nil)
             return harness.api[volume]?["metadata"]?["annotations"]?["podmesh.io/created"] != nil
         }
         #expect(isUsed(without: "podmesh.io/tracked") == (abs(minutes) > 10))
+        let record = harness.api[MigrationController.key]?["metadata"]?["annotations"]
+        #expect(abs(minutes) > 10 || record?[MigrationController.annotation] == "1")
         harness.run(for: .minutes(17))
         #expect(isUsed(without: "other"))
         #expect(!isUsed(without: "podmesh.io/created"))
     }
 
-    @Test(arguments: ["0.16.0", "0.17.0"] as [JSON])
-    func `a PVC that waits for its backup is placed only on a worker that can take it`(
-        version: JSON
-    ) {
+    @Test func `a PVC that waits for its backup is placed on a worker`() {
         var harness = ControlHarness.cluster(machines: 1)
-        let worker: JSON = [
-            "labels": [Node.workerLabel: "true"], "annotations": [Node.versionAnnotation: version],
-        ]
+        let worker: JSON = ["labels": [Node.workerLabel: "true"]]
         var held = claim("data", ["storageClassName": "ssd"])
         held["metadata"]?["annotations"] = [
             RestoreHold.annotation: .string(RestoreHold.unplaced.rawValue)
@@ -380,7 +377,7 @@ import Testing
             api.must(.create(.pods, pod("web", claims: ["data"])))
         }
         harness.settle()
-        #expect(phase(key("data"), harness) == (version == "0.16.0" ? "Pending" : "Bound"))
+        #expect(phase(key("data"), harness) == "Bound")
     }
 
     @Test func `a volume that is kept for a claim must be enough for it`() {
