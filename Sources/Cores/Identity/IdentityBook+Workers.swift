@@ -17,7 +17,7 @@ extension IdentityBook {
 
     /// Whether a worker that has the certificates of this serial gets new ones. The signer's clock
     /// decides, because a worker with a wrong one would find each new certificate outdated too.
-    func mayRenew(_ name: MachineName, holding serial: UInt64, at wall: WallTime) -> Bool {
+    package func mayRenew(_ name: MachineName, holding serial: UInt64, at wall: WallTime) -> Bool {
         records[name]?.certified.serial != serial || renewal(of: name, at: wall) != nil
     }
 }

@@ -276,6 +276,6 @@ package struct IdentityBook: Sendable {
     static let outdated = StatusError(
         .serviceUnavailable, "the cluster's identities were modified concurrently; try again",
         retryAfterSeconds: 1)
-    static let removedSelf = StatusError(
+    package static let removedSelf = StatusError(
         .forbidden, "this node was removed from the cluster")
 }

@@ -32,7 +32,7 @@ package enum IdentityRequest: Sendable, Equatable {
     case advance
 
     /// The worker that gets an address.
-    var placement: (name: MachineName, address: String)? {
+    package var placement: (name: MachineName, address: String)? {
         switch self {
         case .admitWorker(let name, _, let profile, _): (name, profile.address)
         case .moveWorker(let name, let address): (name, address)
@@ -41,7 +41,7 @@ package enum IdentityRequest: Sendable, Equatable {
     }
 
     /// The node to admit, and what must hold of its token.
-    var newcomer: (name: MachineName, token: Precondition)? {
+    package var newcomer: (name: MachineName, token: Precondition)? {
         switch self {
         case .admit(let name, _, _, _, let token), .admitWorker(let name, _, _, let token):
             (name, token)

@@ -1,9 +1,9 @@
-import APIResources
+package import APIResources
 import APIServer
 import Base
 import NIOCore
 import NIOHTTP1
-import Objects
+package import Objects
 import OutboundHTTP
 package import PKI
 

@@ -1,7 +1,7 @@
 package import Base
 import Foundation
 package import JSON
-import Objects
+package import Objects
 import SwiftASN1
 import X509
 

@@ -1,5 +1,6 @@
 import APIServer
 import JSON
+import Objects
 import Testing
 
 /// What clients are told of objects that are good.

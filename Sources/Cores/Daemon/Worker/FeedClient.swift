@@ -1,5 +1,6 @@
 import Base
 import Gossip
+import Identity
 import Objects
 import Raft
 import Store

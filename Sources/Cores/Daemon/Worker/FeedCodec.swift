@@ -1,5 +1,6 @@
 package import Base
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects

@@ -2,6 +2,7 @@ import APIServer
 import Base
 import JSON
 import Kubelet
+import Objects
 import Store
 
 // The fields that ``FeedCodec`` and ``SavedView`` share.

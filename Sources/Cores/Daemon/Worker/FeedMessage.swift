@@ -1,7 +1,8 @@
 package import APIServer
-package import Base
-package import Gossip
-package import JSON
+import Base
+import Gossip
+package import Identity
+import JSON
 package import Kubelet
 package import Objects
 package import Raft
@@ -89,22 +90,6 @@ package enum WorkerRequest: Sendable, Equatable {
             self.serial = serial
         }
     }
-}
-
-package enum WorkerResponse: Sendable, Equatable {
-    case done
-    case object(JSON)
-    case token(ServiceAccountToken)
-    case certificates(tlsPEM: String, gossip: GossipCertificate)
-}
-
-package typealias WorkerResult = Result<WorkerResponse, StatusError>
-
-/// Names a request that a server is working on.
-package struct WorkerCall: Sendable, Equatable {
-    package let worker: MachineName
-    let session: UInt64
-    let number: UInt64
 }
 
 extension Document {

@@ -1,6 +1,7 @@
 package import Base
 import Gossip
 import Kubelet
+import Objects
 package import Store
 
 /// What a worker keeps on its disk, to start its Pods without a server after a power cut.

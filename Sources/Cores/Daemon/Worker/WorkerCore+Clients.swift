@@ -1,6 +1,7 @@
 import APIServer
 import Base
 import Gossip
+import Identity
 import Objects
 
 /// Connects ``WorkerGate`` to the API and the feed.

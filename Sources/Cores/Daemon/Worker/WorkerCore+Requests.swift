@@ -1,5 +1,6 @@
 import APIServer
 import Base
+import Identity
 import JSON
 import Kubelet
 import Objects

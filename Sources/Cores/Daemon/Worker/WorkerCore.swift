@@ -1,6 +1,7 @@
 import APIServer
 import Base
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects

@@ -1,5 +1,6 @@
 package import APIServer
 package import Base
+package import Identity
 package import Objects
 
 /// Flow control and authorization for those clients of a worker that no server has forwarded.

@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Daemon
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects

@@ -1,5 +1,6 @@
 import Base
 import Objects
+import PodRoutes
 import Services
 
 /// What the shell has been told of a ``Rehearsal``.

@@ -2,7 +2,7 @@ import APIResources
 import APIServer
 import Base
 import Control
-package import Identity
+import Identity
 import Kubelet
 import Objects
 import Store

@@ -1,5 +1,6 @@
 package import APIServer
 package import Base
+package import Identity
 package import Store
 
 /// What requests can be evaluated with beside a machine's loop, on any thread: a state of the Store

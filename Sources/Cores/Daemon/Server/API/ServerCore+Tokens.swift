@@ -1,6 +1,7 @@
 import APISchema
 import APIServer
 import Base
+import Identity
 import JSON
 import Kubelet
 import Objects

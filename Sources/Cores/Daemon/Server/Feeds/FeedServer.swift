@@ -1,4 +1,5 @@
 import Base
+import Identity
 import Objects
 import Raft
 import Store

@@ -1,4 +1,4 @@
-package import APIResources
+import APIResources
 import Base
 import Control
 import Objects

@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Control
 import Gossip
+import Identity
 import Objects
 import Raft
 import Store

@@ -1,6 +1,7 @@
 import Base
 import Control
 import Gossip
+import Identity
 import JSON
 import Objects
 import Store
