@@ -19,10 +19,7 @@ struct BackupPlanner: Sendable {
     private var objects: BackupObjects { view.objects }
 
     static func coordinator(_ view: BackupView) -> String? {
-        view.objects.nodes.lazy
-            .filter {
-                view.alive.contains($0.name) && $0.release.supports(.backups) && !$0.isWorker
-            }
+        view.objects.nodes.lazy.filter { view.alive.contains($0.name) && !$0.isWorker }
             .map(\.name).min()
     }
 

@@ -64,8 +64,7 @@ package struct BackupReport: Sendable {
                 guard target.needsBackups, target.exclusion != nil else { continue }
                 add(
                     "PVC \(claim.title) is not backed up: \(reason)",
-                    target.worker == nil
-                        ? "back it up in another way, and \(optOut)" : "upgrade that node")
+                    "back it up in another way, and \(optOut)")
             } else {
                 addRow(claim.title, record, of: target)
             }

@@ -62,7 +62,6 @@ struct BackupWorld {
         random = Random(seed: seed)
         for name in names {
             var node = ObjectKey(.nodes, name: name).emptyObject
-            node["metadata"]?["annotations"] = [Node.versionAnnotation: "0.16.0"]
             node["status"] = ["conditions": [["type": "Ready", "status": "True"]]]
             apply(.create(.nodes, node))
         }
@@ -125,16 +124,9 @@ struct BackupWorld {
         objects.setClaims(all(), volumes: all())
     }
 
-    /// Upgrades all nodes, and makes this one a worker.
     mutating func makeWorker(_ worker: String) {
-        for name in names { setVersion("0.17.0", of: name) }
         let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
         apply(.patch(ObjectKey(.nodes, name: worker), labels))
-    }
-
-    mutating func setVersion(_ version: JSON, of name: String) {
-        let patch: JSON = ["metadata": ["annotations": [Node.versionAnnotation: version]]]
-        apply(.patch(ObjectKey(.nodes, name: name), patch))
     }
 
     /// Without a node, a replicated one.
