@@ -54,7 +54,7 @@ package enum BackupResponse: Sendable {
     case damage(String)
 }
 
-package typealias BackupResult = Result<BackupResponse, StorageError>
+package typealias BackupResult = Result<BackupResponse, BackupError>
 
 package enum BackupInput: Sendable {
     /// Arrives with each change, at the deadline, and before each result.

@@ -1,6 +1,5 @@
 package import Base
 package import Objects
-import ReplicatedStorage
 
 /// One node's part in the backups to a restic repository, and in restores from it.
 ///
@@ -8,7 +7,7 @@ import ReplicatedStorage
 /// ``BackupLedger``. So it may be cut off between any two effects.
 ///
 /// Invariants:
-/// 1. A node has one ``BackupJob`` at a time, and begins its work only once the ledger names it.
+/// 1. A node has one ``Job`` at a time, and begins its work only once the ledger names it.
 /// 2. Pruning and checks begin only while the ledger shows no other run, and exclude all others.
 /// 3. A ``RestoreHold`` is lifted only after the ledger says that the volume is complete, and
 ///    sound or accepted.
@@ -34,7 +33,7 @@ package struct BackupCore: Sendable {
     private var tickets: TicketCounter = TicketCounter()
     private var isStopping: Bool = false
 
-    private var job: BackupJob?
+    private var job: (any Job)?
     private var run: Run?
     private var jobStart: Instant = .zero
     private var jobDue: Instant = .zero
@@ -53,10 +52,10 @@ package struct BackupCore: Sendable {
     package init(node: String) { self.node = node }
 
     /// The settings that the running action was begun with.
-    package var settings: ResticSettings? { job?.settings }
+    package var settings: ResticSettings? { job?.state.settings }
 
     /// The host name for the locks of the running action.
-    package var lockHost: String? { job?.lockHost }
+    package var lockHost: String? { job?.state.lockHost }
 
     /// Whether it has begun something, and so wants its views often.
     package var hasWork: Bool { job != nil || !chores.isEmpty }
@@ -88,7 +87,7 @@ package struct BackupCore: Sendable {
         case .finished(let ticket, let result):
             guard run?.ticket == ticket else { return }
             run = nil
-            if case .failure(let error) = result, job?.needsLedger == true {
+            if case .failure(let error) = result, job?.state.needsLedger == true {
                 jobDue = now + (error.isConflict ? .zero : .seconds(5))
             }
             job?.onFinished(result, &memory, at: now)
@@ -104,13 +103,13 @@ package struct BackupCore: Sendable {
     // MARK: The job
 
     private mutating func superviseJob(at now: Instant, _ out: inout Outbox<BackupEffect>) {
-        guard job?.isWorking == true, let reason = obstacle(at: now) else { return }
-        job?.fail(reason)
+        guard job?.state.isWorking == true, let reason = obstacle(at: now) else { return }
+        job?.state.fail(reason)
         if let run, run.action.usesRepository { out.append(.cancel(run.ticket)) }
     }
 
     private func obstacle(at now: Instant) -> String? {
-        guard let job, job.isClaimed else { return nil }
+        guard let job = job?.state, job.isClaimed else { return nil }
         guard !isStopping else { return "the daemon on \(node) was stopped" }
         guard let planner, planner.settings.repository == job.settings.repository,
             planner.isWanted(job.subject), job.isOwner(in: planner.ledger)
@@ -136,10 +135,10 @@ package struct BackupCore: Sendable {
         guard run == nil, jobDue <= now, !isStarting else { return }
         let planner: BackupPlanner? = planner
         if job == nil, view.isCurrent, !isStopping, let planner {
-            job = planner.dueSubjects.first.flatMap { BackupJob($0, planner, memory) }
+            job = planner.dueSubjects.first.flatMap { planner.job(for: $0, memory) }
             jobStart = now
         }
-        guard job?.needsLedger == false || view.isCurrent else { return }
+        guard job?.state.needsLedger == false || view.isCurrent else { return }
         guard let action = job?.next(planner, &memory, &out) else {
             if job.take() != nil { advanceJob(at: now, &out) }
             return
@@ -194,12 +193,12 @@ package struct BackupCore: Sendable {
             return [[.write(.create(.configMaps, BackupLedger.configMap(with: [])))]]
         }
         let actions: [[BackupAction]] =
-            planner.chores(besides: job?.subject) + limitWarnings(planner)
-        guard actions.isEmpty, let job, let run, case .restore = run.action,
+            planner.chores(besides: job?.state.subject) + limitWarnings(planner)
+        guard actions.isEmpty, let job = job?.state, let run, case .restore = run.action,
             job.isOwner(in: planner.ledger), var record = planner.ledger[job.subject],
-            record.progress != run.writtenBytes
+            record.restore.writtenBytes != run.writtenBytes
         else { return actions }
-        (record.progress, choresDue) = (run.writtenBytes, now + Self.progressPeriod)
+        (record.restore.writtenBytes, choresDue) = (run.writtenBytes, now + Self.progressPeriod)
         return [[.write(planner.ledger.write([(job.subject, record)]))]]
     }
 }

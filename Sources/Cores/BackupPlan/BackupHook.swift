@@ -1,7 +1,7 @@
 package import Base
 import JSON
 package import Objects
-package import ReplicatedStorage
+import ReplicatedStorage
 
 /// A command that a Pod wants run before or after its volumes are read, by Velero's annotations.
 package struct BackupHook: Sendable, Equatable, Codable {
@@ -22,15 +22,15 @@ package struct BackupHook: Sendable, Equatable, Codable {
     package let isRequired: Bool
 
     /// Nil if the Pod has none, or its container does not run.
-    package init?(_ phase: Phase, of pod: Pod) throws(StorageError) {
+    package init?(_ phase: Phase, of pod: Pod) throws(BackupError) {
         let annotations: [String: String] = pod.metadata.annotations
         // Velero's first annotations had no phase.
         let prefixes: [String] = (["\(phase.rawValue)."] + (phase == .pre ? [""] : []))
             .map { "\($0)hook.backup.velero.io/" }
         guard let prefix = prefixes.first(where: { annotations[$0 + "command"]?.isEmpty == false })
         else { return nil }
-        func invalid(_ field: String, _ rule: String) -> StorageError {
-            StorageError("the annotation \(prefix)\(field) of Pod \(pod.name) must \(rule)")
+        func invalid(_ field: String, _ rule: String) -> BackupError {
+            BackupError.failed("the annotation \(prefix)\(field) of Pod \(pod.name) must \(rule)")
         }
         let text: String = annotations[prefix + "command"] ?? ""
         let list: JSON? = try? JSON(parsing: Array(text.utf8))
@@ -75,7 +75,7 @@ extension [BackupHook] {
     ///
     /// No hook may freeze a file system: a local volume's is the node's own, and any stays frozen
     /// if the container dies. So Velero's example is left out, and a script with it is rejected.
-    package init(of target: BackupClaim, among pods: [Pod]) throws(StorageError) {
+    package init(of target: BackupClaim, among pods: [Pod]) throws(BackupError) {
         var (before, after): ([BackupHook], [BackupHook]) = ([], [])
         for pod in pods where pod.uses(claim: target.claim.name) {
             guard target.volume?.image == nil || !pod.isBeingDeleted else { continue }
@@ -83,7 +83,7 @@ extension [BackupHook] {
                 try BackupHook(.pre, of: pod), try BackupHook(.post, of: pod)
             )
             guard pre?.mentionsFreezer != true || pre?.isFreezer == true else {
-                throw StorageError(
+                throw .failed(
                     "the pre hook of Pod \(pod.name) freezes a file system, which can hang its "
                         + "node; take that out of its hooks, since podmesh does not need it")
             }
@@ -95,10 +95,10 @@ extension [BackupHook] {
 
     /// - Parameter failures: their causes, by the hook's index.
     package func requireSuccess(of phase: BackupHook.Phase, _ failures: [Int: String])
-        throws(StorageError)
+        throws(BackupError)
     {
         for (index, hook) in enumerated() where hook.phase == phase && hook.isRequired {
-            if let cause = failures[index] { throw StorageError(hook.message(for: cause)) }
+            if let cause = failures[index] { throw .failed(hook.message(for: cause)) }
         }
     }
 }

@@ -30,7 +30,7 @@ struct BackupPlanner: Sendable {
             // The former coordinator may still be at work there.
             return isCoordinator && view.alive.contains(worker)
                 && !running.contains {
-                    ledger[$0]?.runner != node && objects.claim(of: $0)?.worker == worker
+                    ledger[$0]?.runner?.node != node && objects.claim(of: $0)?.worker == worker
                 }
         }
         return switch (subject, objects.claim(of: subject)?.place) {
@@ -63,12 +63,13 @@ struct BackupPlanner: Sendable {
     private func distance(to time: WallTime) -> Span { max(view.wall - time, time - view.wall) }
 
     private func isDue(_ subject: BackupSubject, _ record: BackupRecord) -> Bool {
-        if record.flags.contains(.requested) { return true }
-        if !record.error.isEmpty, let attempt = record.lastAttempt {
+        if record.isRequested { return true }
+        let hasFailed: Bool = record.failure != nil
+        if hasFailed, let attempt = record.lastAttempt {
             // A restore from a damaged repository would download everything again and again.
             let isUrgent: Bool =
                 subject.isRestore
-                ? ledger.damage == nil && record.error != RestoreMethod.noData
+                ? ledger.damage == nil && record.failure != .noData
                 : subject == .repository
             guard distance(to: attempt) >= (isUrgent ? .seconds(30) : .minutes(60)) else {
                 return false
@@ -79,17 +80,17 @@ struct BackupPlanner: Sendable {
             time.seconds / seconds == view.wall.seconds / seconds
         }
         switch subject {
-        case .repository: return !ledger.hasOpened(settings.repository) || !record.error.isEmpty
+        case .repository: return !ledger.hasOpened(settings.repository) || hasFailed
         case .restore: return true
         case .check:
             return ledger.verifiedAt.map { $0.seconds / 86_400 } != view.wall.seconds / 86_400
         case .prune:
             guard ledger.damage == nil else { return false }
             return !isOfThisPeriod(record.lastSuccess ?? record.createdAt)
-                || !record.error.isEmpty || !ledger.discarded.isEmpty
+                || hasFailed || !ledger.discarded.isEmpty
         case .cluster, .claim:
             if let last = record.lastSuccess {
-                return !isOfThisPeriod(last) || !record.error.isEmpty
+                return !isOfThisPeriod(last) || hasFailed
             }
             let born: WallTime? = objects.claim(of: subject)?.claim.metadata.creationTimestamp
             return born.map { distance(to: $0) >= Self.firstDelay } ?? true
@@ -99,11 +100,11 @@ struct BackupPlanner: Sendable {
     /// Whether backups give way to it. They do not to the retries of a restore that a worker can
     /// make fail, nor to the search for a volume without a backup.
     func preempts(_ subject: BackupSubject) -> Bool {
-        guard subject.isRestore, let record = ledger[subject], !record.snapshot.isEmpty else {
+        guard subject.isRestore, let record = ledger[subject], record.restore.source != nil else {
             return false
         }
-        return objects.claim(of: subject)?.worker == nil || record.error.isEmpty
-            || record.flags.contains(.requested)
+        return objects.claim(of: subject)?.worker == nil || record.failure == nil
+            || record.isRequested
     }
 
     /// What this node could begin now: restores first, then the backups that have waited longest.
@@ -147,17 +148,17 @@ struct BackupPlanner: Sendable {
         var (warnings, restores): ([BackupAction], [[BackupAction]]) = ([], [])
         for (subject, old) in ledger.sorted where subject != current {
             var record: BackupRecord = old
-            if old.runner == node
-                || (isCoordinator && old.isRunning && !view.alive.contains(old.runner))
+            if let runner = old.runner,
+                runner.node == node || (isCoordinator && !view.alive.contains(runner.node))
             {
-                record.error = "the run on \(old.runner) was interrupted"
-                (record.runner, record.run) = ("", "")
-                if !old.run.isEmpty {
-                    interrupted.append(old.run)
-                    record.order = BackupLabel.parts(ofRun: old.run).order
+                record.runner = nil
+                record.failure = .other("the run on \(runner.node) was interrupted")
+                if let run = runner.run {
+                    interrupted.append(run)
+                    record.history.order = BackupLabel.parts(ofRun: run).order
                 }
                 // Pods wait for it.
-                if subject.isRestore { record.flags.insert(.requested) }
+                if subject.isRestore { record.isRequested = true }
             } else if !isCoordinator || old.isRunning {
                 continue
             } else if isObsolete(subject, crowdedOut) {
@@ -166,15 +167,14 @@ struct BackupPlanner: Sendable {
             } else if subject.isRestore, let claim = objects.claim(of: subject) {
                 restores.append(restoreChores(claim, old))
             } else if subject.isBackup || (subject == .prune && ledger.damage == nil),
-                old.error.isEmpty, isWanted(subject),
+                old.failure == nil, isWanted(subject),
                 distance(to: old.lastSuccess ?? old.createdAt) > settings.interval * 2
             {
-                record.error =
-                    "it is overdue; check that its node is up and runs podmesh 0.16 or later"
+                record.failure = .overdue
             }
-            guard record != old else { continue }
+            guard record != old, let failure = record.failure else { continue }
             changes.append((subject, record))
-            warnings.append(warning(subject, record.error))
+            warnings.append(warning(subject, failure.description))
         }
         if isCoordinator { changes += missingRecords(besides: crowdedOut) }
         let write: BackupAction = .write(ledger.write(changes, discarding: interrupted))
@@ -203,39 +203,39 @@ struct BackupPlanner: Sendable {
         return (general.filter { ledger[$0.0] == nil } + claims)
             .map { subject, title in
                 var record: BackupRecord = BackupRecord(title, at: view.wall)
-                if subject.isBackup { record.order = ledger.version }
+                if subject.isBackup { record.history.order = ledger.version }
                 return (subject, record)
             }
     }
 
     /// Finds a local PVC a node, and lets the Pods of a restored one start.
     private func restoreChores(_ target: BackupClaim, _ record: BackupRecord) -> [BackupAction] {
-        let claim: VolumeClaim = target.claim
+        let (claim, restore): (VolumeClaim, Restore) = (target.claim, record.restore)
         func annotate(_ annotations: JSON) -> BackupAction {
             .write(claim.patch(["metadata": ["annotations": annotations]]))
         }
         guard let volume = target.volume else {
             let selectedNode: String = "volume.kubernetes.io/selected-node"
-            guard !record.home.isEmpty, claim.metadata.annotations[selectedNode] == nil else {
+            guard !restore.home.isEmpty, claim.metadata.annotations[selectedNode] == nil else {
                 return []
             }
-            if objects.node(named: record.home) == nil {
+            if objects.node(named: restore.home) == nil {
                 return claim.restoreHold == .unplaced
                     ? []
                     : [annotate([RestoreHold.annotation: .string(RestoreHold.unplaced.rawValue)])]
             }
-            return view.alive.contains(record.home)
-                ? [annotate([selectedNode: .string(record.home)])] : []
+            return view.alive.contains(restore.home)
+                ? [annotate([selectedNode: .string(restore.home)])] : []
         }
-        guard record.lastSuccess != nil else { return [] }
+        guard record.restorePhase != .pending else { return [] }
         let attachment: ObjectKey = ObjectKey(
             .volumeAttachments, name: VolumeAttachment.importName(ofVolume: volume.name))
         let policy: [BackupAction] =
-            record.flags.contains(.retains) && volume.isReclaimed
+            restore.retains && volume.isReclaimed
             ? [.write(volume.patch(["spec": ["persistentVolumeReclaimPolicy": "Retain"]]))] : []
-        guard record.defect.isEmpty else { return policy }
+        guard record.restorePhase == .complete else { return policy }
         // A volume that has survived was not restored.
-        let source: JSON = record.flags.contains(.keepsData) ? .null : .string(record.snapshot)
+        let source: JSON = restore.keepsData ? .null : .string(restore.source?.shortID ?? "")
         return policy + [
             .write(.delete(attachment)),
             annotate([RestoreHold.annotation: .null, BackupClaim.restoredAnnotation: source]),

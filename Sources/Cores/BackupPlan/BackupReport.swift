@@ -95,18 +95,18 @@ package struct BackupReport: Sendable {
                 "this cluster is a rehearsal, and makes no backups",
                 "when you are done, run \"podmesh reset --delete-volumes\"")
         }
-        if let error = ledger[.repository]?.error, !error.isEmpty {
+        if let error = ledger[.repository]?.failure {
             add("cannot open the repository: \(error)", Self.again)
         }
         guard ledger.damage == nil else { return }
-        if let error = ledger[.check]?.error, !error.isEmpty {
+        if let error = ledger[.check]?.failure {
             add("the last check failed: \(error)", "run \"podmesh backup check\" again")
         } else if age(ledger.verifiedAt) > Self.delayMax {
             add(
                 "no data has been read back since \(ledger.verifiedAt?.rfc3339 ?? "")",
                 "run \"podmesh backup check --read-data\", and podmesh 0.17 on all servers")
         }
-        if let error = ledger[.prune]?.error, !error.isEmpty {
+        if let error = ledger[.prune]?.failure {
             add("pruning failed: \(error)", "remove the cause; it is retried hourly")
         }
     }
@@ -118,7 +118,7 @@ package struct BackupReport: Sendable {
         }
         let interval: Span = objects.settings?.interval ?? .zero
         let delay: Span = age(record?.lastSuccess ?? record?.createdAt) - interval
-        var problem: Problem? = record.flatMap { Self.doubt(about: $0, of: target) }
+        var problem: Problem? = record.flatMap { Self.doubt(about: $0.history, of: target) }
         if let node = target.flatMap(objects.lostNode) {
             let rest: String =
                 record?.lastSuccess == nil
@@ -126,11 +126,11 @@ package struct BackupReport: Sendable {
             problem = Problem(
                 message: "cannot be renewed, because node \(node) is gone",
                 fix: "join it, or delete the PVC\(rest)")
-        } else if let error = record?.error, !error.isEmpty {
+        } else if let error = record?.failure {
             problem = Problem(message: "failed: \(error)", fix: Self.again)
         } else if record?.lastSuccess == nil {
             problem = Problem(message: "is still to come", fix: "run \"podmesh backup now\"")
-        } else if present?.contains(record?.snapshot ?? "") == false {
+        } else if present?.contains(record?.history.lastID ?? "") == false {
             problem = Problem(message: "is missing from the repository", fix: Self.again)
         } else if delay > min(interval, Self.delayMax) {
             problem = Problem(message: "is overdue", fix: "check the nodes and their clocks")
@@ -140,32 +140,32 @@ package struct BackupReport: Sendable {
             add(
                 "the backup of \(title) \(problem.message)", problem.fix,
                 isError: delay > Self.delayMax)
-            let isFirst: Bool = record?.lastSuccess == nil && record?.error.isEmpty != false
+            let isFirst: Bool = record?.lastSuccess == nil && record?.failure == nil
             status = isFirst ? "waiting for its first backup" : problem.message
         }
-        if let record, record.isRunning { status = "running on \(record.runner)" }
+        if let runner = record?.runner { status = "running on \(runner.node)" }
         rows.append(
             Row(title: title, isCovered: true, lastSuccess: record?.lastSuccess, status: status))
     }
 
     /// What speaks against a backup that has succeeded. The message follows "the backup".
-    package static func doubt(about record: BackupRecord, of target: BackupClaim?) -> Problem? {
-        if !record.defect.isEmpty {
+    package static func doubt(about history: BackupHistory, of target: BackupClaim?) -> Problem? {
+        if let defect = history.defect {
             return Problem(
-                message: "is not sound: \(record.defect)",
+                message: "is not sound: \(defect)",
                 fix: "see \"Consistency\" in docs/guides/backup.md")
         }
         guard let target else { return nil }
         let fix: String = "restore an earlier one with --at, or run \"\(target.command("accept"))\""
-        if let former = record.formerSize, let size = record.size {
+        if let former = history.formerSize, let size = history.size {
             let sizes: [String] = [former, size].map(StoredBackup.text)
             return Problem(message: "has shrunk from \(sizes[0]) to \(sizes[1])", fix: fix)
         }
-        if !record.displaced.isEmpty {
+        if let displaced = history.displaced {
             return Problem(
-                message: "is of an older copy of the volume than \(record.displaced) was", fix: fix)
+                message: "is of an older copy of the volume than \(displaced) was", fix: fix)
         }
-        guard record.size == nil, target.volume?.image == nil else { return nil }
+        guard history.size == nil, target.volume?.image == nil else { return nil }
         return Problem(
             message: "was read live by podmesh 0.16",
             fix: "upgrade its node, and run \"podmesh backup now\"")
@@ -181,49 +181,51 @@ package struct BackupReport: Sendable {
                 target.volume?.image == nil ? target.releaseCommand : "delete the PVC"
             return ("it has no backup to restore", "to start without its data, \(release)")
         }
-        if record.snapshot.isEmpty, record.lastSuccess == nil {
+        let (home, phase): (String, Restore.Phase) = (record.restore.home, record.restorePhase)
+        if record.restore.source == nil, phase == .pending {
             let state: String =
-                "it has no backup, but its volume may have survived on \(record.home)"
+                "it has no backup, but its volume may have survived on \(home)"
             return (
-                record.error.isEmpty ? state : record.error,
-                "join \(record.home) with its disk; or, to start on whatever it has, "
+                record.failure?.description ?? state,
+                "join \(home) with its disk; or, to start on whatever it has, "
                     + target.releaseCommand
             )
         }
         let wait: String = "wait; \"podmesh backup list\" shows the progress"
-        if record.isRunning {
-            return ("\(sizeText(record.progress)) written on \(record.runner)", wait)
+        if let runner = record.runner {
+            return ("\(sizeText(record.restore.writtenBytes)) written on \(runner.node)", wait)
         }
-        if !record.error.isEmpty {
-            return ("failed: \(record.error)", "remove the cause; it is retried")
+        if let failure = record.failure {
+            return ("failed: \(failure)", "remove the cause; it is retried")
         }
         if claim.restoreHold == .unplaced, target.volume == nil {
             return ("it gets a node with its first Pod", "start a Pod that uses it")
         }
-        if !record.home.isEmpty, objects.node(named: record.home)?.isReady == false,
+        if !home.isEmpty, objects.node(named: home)?.isReady == false,
             target.volume == nil
         {
             return (
-                "waiting for node \(record.home)",
-                "join it, or run \"kubectl delete node \(record.home)\" to use another"
+                "waiting for node \(home)",
+                "join it, or run \"kubectl delete node \(home)\" to use another"
             )
         }
         if let worker = target.worker, objects.node(named: worker)?.isReady == false,
-            record.lastSuccess == nil
+            phase == .pending
         {
             return (
                 "waiting for node \(worker)",
                 "start it; \"podmesh doctor\" there says what it needs"
             )
         }
-        if record.lastSuccess != nil, !record.defect.isEmpty {
+        switch phase {
+        case .awaitingAcceptance(let defect):
             return (
-                "the data is back, but may be inconsistent, because \(record.defect)",
+                "the data is back, but may be inconsistent, because \(defect)",
                 "to start its Pods on it, run \"\(target.command("accept"))\""
             )
+        case .complete: return ("finishing", wait)
+        case .pending where !home.isEmpty: return ("waiting", wait)
+        case .pending: return ("waiting for replicated storage", "see \"podmesh storage status\"")
         }
-        guard record.lastSuccess == nil else { return ("finishing", wait) }
-        guard record.home.isEmpty else { return ("waiting", wait) }
-        return ("waiting for replicated storage", "see \"podmesh storage status\"")
     }
 }

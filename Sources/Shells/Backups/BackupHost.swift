@@ -3,7 +3,6 @@ package import ContainerRuntime
 import Kubelet
 package import Logging
 package import Raft
-import ReplicatedStorage
 package import Store
 package import StoreViews
 
@@ -35,7 +34,7 @@ package struct BackupHost: Sendable {
             id: hook.containerID, command: hook.command, timeout: hook.timeout)
         switch await runtime.perform(request) {
         case .success(.execution(let code, _)) where code != 0:
-            throw StorageError("it exited with \(code)")
+            throw BackupError.failed("it exited with \(code)")
         case .success: return
         case .failure(let error) where error.code == .unavailable && attempts > 1:
             try await Task.sleep(for: .seconds(1))

@@ -48,7 +48,7 @@ package enum BackupTable {
             $0.isConfirmed
                 && ledger?.discarded.isDisjoint(with: [$0.uniqueName, $0.shortID]) == false
         }
-        let error: String = ledger?[.prune]?.error ?? ""
+        let error: String = ledger?[.prune]?.failure?.description ?? ""
         let cause: String = error.isEmpty ? "" : "; pruning failed: \(error)"
         return Dictionary(grouping: pending, by: \.label.title).sorted { $0.key < $1.key }
             .map { [$0, "-", "deletion is pending for \($1.count) of its backups\(cause)"] }

@@ -185,7 +185,7 @@ import Testing
             (world.wall - $0.time).nanoseconds / 86_400_000_000_000
         }
         #expect((10...13).contains(kept.count) && Set(0...6).isSubset(of: kept) && kept[0] > 30)
-        #expect(throws: StorageError.self) {
+        #expect(throws: BackupError.self) {
             try world.backups.forgettable(of: BackupWorld.key("files"), series: nil, world.objects)
         }
         let last = backups(of: "files").last

@@ -30,7 +30,7 @@ import Testing
         ["command": "a", "container": "other"],
     ])
     func `a hook that cannot run fails the backup`(fields: [String: String]) {
-        #expect(throws: StorageError.self) { try hook(fields) }
+        #expect(throws: BackupError.self) { try hook(fields) }
     }
 
     @Test(arguments: [

@@ -60,7 +60,7 @@ import Testing
         pass(days: 1)
         #expect(world.data[files] == "torn" && world.claim("files").restoreHold != nil)
         #expect(world.events.contains { $0.hasPrefix("RestoreNeedsAcceptance") })
-        world.change(.restore(files)) { $0.defect = "" }
+        world.change(.restore(files)) { $0.restore.defect = nil }
         world.settle()
         #expect(world.claim("files").restoreHold == nil)
     }
@@ -117,7 +117,7 @@ import Testing
         pass(days: 4)
         #expect(status.contains("shrunk") && world.repository.contents.contains("files 1"))
         #expect(world.events.contains { $0.hasPrefix("BackupUnreliable") })
-        world.change(.claim(files)) { $0.acceptLoss() }
+        world.change(.claim(files)) { $0.history.acceptLoss() }
         pass(days: 1)
         #expect(status == "ok" && !world.repository.contents.contains("files 1"))
     }
@@ -198,11 +198,11 @@ import Testing
         world.data[files] = nil
         pass(days: 1)
         try world.objects.requireRepairable()
-        #expect(throws: StorageError.self) {
+        #expect(throws: BackupError.self) {
             try world.objects.requireRepairable(givingUp: world.backups)
         }
         try world.restore("db")
-        #expect(throws: StorageError.self) { try world.objects.requireRepairable() }
+        #expect(throws: BackupError.self) { try world.objects.requireRepairable() }
     }
 
     @Test mutating func `nothing is pruned while a snapshot is unreadable`() {
@@ -317,7 +317,7 @@ import Testing
         }
         #expect(try chosen() == "files 2" && world.repository.contents.contains("files 1"))
         #expect(Set(world.backups.map(\.label.series)).count == 3)
-        #expect(throws: StorageError.self) { try world.restoreCluster() }
+        #expect(throws: BackupError.self) { try world.restoreCluster() }
     }
 
     @Test mutating func `a cluster restore asks if only a clone has written since`() throws {
@@ -325,12 +325,12 @@ import Testing
         var clone = world.cloned()
         clone.address = "10.0.0.9"
         world.share(with: &clone) { $0.settle(afterHours: 24) }
-        let error = #expect(throws: StorageError.self) { try world.restoreCluster() }
+        let error = #expect(throws: BackupError.self) { try world.restoreCluster() }
         #expect(error?.description.contains("@10.0.0.9 since") == true)
         let origin = try ClusterRestorePlan.choose(among: world.backups, BackupChoice(until: time))
         #expect(origin.time <= time)
         for var choice in [BackupChoice(series: series), BackupChoice(until: clone.wall)] {
-            #expect(throws: StorageError.self) {
+            #expect(throws: BackupError.self) {
                 try ClusterRestorePlan.choose(among: world.backups, choice)
             }
             choice.acceptsNewAddress = true
@@ -385,7 +385,7 @@ import Testing
         copy.request(.cluster, .claim(files))
         world.share(with: &copy) { $0.settle() }
         #expect(try chosen() == "files 1" && world.repository.contents.contains("the copy's"))
-        let error = #expect(throws: StorageError.self) { try world.restoreCluster() }
+        let error = #expect(throws: BackupError.self) { try world.restoreCluster() }
         #expect(error?.description.contains("successor of \(series).0") == true)
         world.data = [:]
         try world.restoreCluster(series: "\(series).0")

@@ -94,7 +94,7 @@ struct BackupWorld {
     // MARK: The API
 
     @discardableResult
-    mutating func apply(_ write: ObjectWrite) -> StorageError? {
+    mutating func apply(_ write: ObjectWrite) -> BackupError? {
         switch write {
         case .create(let resource, var json):
             let metadata = ObjectMeta(json["metadata"] ?? [:])
@@ -105,7 +105,7 @@ struct BackupWorld {
         case .patch(let key, let patch, _):
             let version = store[key]?["metadata"]?["resourceVersion"]
             guard let old = store[key], patch["metadata"]?["resourceVersion"] ?? version == version
-            else { return StorageError("conflict", isConflict: true) }
+            else { return .conflict("conflict") }
             put(old.merged(with: patch), at: key)
         case .delete(let key, _, _, _): put(.none, at: key)
         case .update, .bind: Issue.record("unexpected \(write)")
@@ -206,7 +206,7 @@ struct BackupWorld {
         guard let ledger = objects.ledger else { return }
         let changes = subjects.map { subject in
             var record = ledger[subject]
-            record?.flags.insert(.requested)
+            record?.isRequested = true
             return (subject, record)
         }
         apply(ledger.write(changes))
@@ -215,7 +215,7 @@ struct BackupWorld {
     func restoreRequest(
         _ name: String, as copy: String? = nil, series: String? = nil, until limit: WallTime? = nil
     )
-        throws(StorageError) -> RestoreRequest
+        throws(BackupError) -> RestoreRequest
     {
         let classes: [JSON] = [
             ["metadata": ["name": "local"], "provisioner": "podmesh.io/local"],
@@ -273,7 +273,7 @@ struct BackupWorld {
     }
 
     mutating func checkAllData() {
-        change(.check) { $0.flags = [.requested, .readsData] }
+        change(.check) { ($0.isRequested, $0.readsData) = (true, true) }
         settle()
     }
 
@@ -314,7 +314,7 @@ struct BackupWorld {
                 }
                 let isCancelled = members[name]?.cancelled.contains(ticket) == true
                 let result: BackupResult =
-                    isCancelled ? .failure(StorageError("stopped")) : perform(action, on: name)
+                    isCancelled ? .failure(.failed("stopped")) : perform(action, on: name)
                 if cutsAfterSave, case .save = action {
                     kill(name)
                     break
@@ -375,7 +375,7 @@ struct BackupWorld {
     // MARK: Actions
 
     private mutating func perform(_ action: BackupAction, on name: String) -> BackupResult {
-        if action.usesRepository, !isRepositoryUp { return .failure(StorageError("unreachable")) }
+        if action.usesRepository, !isRepositoryUp { return .failure(.failed("unreachable")) }
         #expect(!action.usesRepository || objects.node(named: name)?.isWorker != true)
         switch action {
         case .cleanUp: return .success(.hooks(members[name]?.owed ?? []))
@@ -394,7 +394,7 @@ struct BackupWorld {
         case .oweHooks(let hooks): members[name]?.owed = hooks
         case .runHook(let hook):
             if hook.phase == .pre { frozen.insert(hook.pod) } else { frozen.remove(hook.pod) }
-            if failingHooks.contains(hook.command[0]) { return .failure(StorageError("exit 1")) }
+            if failingHooks.contains(hook.command[0]) { return .failure(.failed("exit 1")) }
         case .open(let mayCreate):
             if mayCreate { creationCount += 1 }
             return .success(.locks(repository.locks))
@@ -410,12 +410,12 @@ struct BackupWorld {
         case .prune(let ids):
             let others = members.filter { $0.key != name }.flatMap(\.value.pending)
             #expect(!silent.isEmpty || !others.contains { $0.action.usesRepository })
-            guard repository.locks.isEmpty else { return .failure(StorageError("locked")) }
+            guard repository.locks.isEmpty else { return .failure(.failed("locked")) }
             repository.snapshots.removeAll { ids.contains($0.id) }
         case .check(let scope): return .success(repository.check(scope))
         case .readBack(let id): if repository.isDamaged(id) { return .success(.damage("bad pack")) }
         case .inspect(let target):
-            if refusing.contains(target.worker ?? "") { return .failure(StorageError("refused")) }
+            if refusing.contains(target.worker ?? "") { return .failure(.failed("refused")) }
             let uid = target.claim.uid
             var state = VolumeState(
                 hasData: data[uid].map { $0 != "half" } ?? false, stamp: stamps[uid],
@@ -430,7 +430,7 @@ struct BackupWorld {
     private mutating func restore(_ uid: String, _ options: RestoreOptions) -> BackupResult {
         #expect(objects.claims[uid]?.claim.restoreHold != nil)
         guard let contents = repository[options.id] else {
-            return .failure(StorageError("no such snapshot"))
+            return .failure(.failed("no such snapshot"))
         }
         let isDamaged = repository.isDamaged(options.id)
         if isDamaged, !options.isPartial { return .success(.damage("bad pack")) }
@@ -443,7 +443,7 @@ struct BackupWorld {
         _ claim: VolumeClaim?, _ label: BackupLabel, _ options: SaveOptions, on name: String
     ) -> BackupResult {
         guard let contents = claim.map({ data[$0.uid] }) ?? "" else {
-            return .failure(StorageError("the volume is missing"))
+            return .failure(.failed("the volume is missing"))
         }
         #expect(contents != "half")
         if !options.isOlderCopy(stamps[label.uid]) { stamps[label.uid] = label.run }
@@ -468,4 +468,9 @@ struct BackupWorld {
         }
         return .success(.saved(saved))
     }
+}
+
+extension BackupRecord {
+    /// The failure as users read it, or an empty text.
+    var error: String { failure?.description ?? "" }
 }

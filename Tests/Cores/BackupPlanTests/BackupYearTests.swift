@@ -60,7 +60,7 @@ import Testing
             okCount += 1
             let name = String(row.title.dropFirst("default/".count))
             let backup = try world.restoreRequest(name, as: "restored").backup
-            let expected = world.held[world.record(name)?.snapshot ?? ""]
+            let expected = world.held[world.record(name)?.history.lastID ?? ""]
             #expect(backup.isSound && world.repository[backup.id] == expected, "\(name) \(history)")
             // Damage may stay unknown only until each part has had its turn.
             let parts = world.checkedParts.dropFirst(damagedAt)
@@ -87,7 +87,7 @@ import Testing
         case .missingDisk: world.data[uid] = nil
         case .fullDisk: world.spareBytes = 0
         case .wrongBytes:
-            guard let id = world.record(name)?.snapshot, !id.isEmpty,
+            guard let id = world.record(name)?.history.lastID, !id.isEmpty,
                 let contents = world.repository[id], !contents.isEmpty
             else { return }
             (world.repository.damaged, damagedAt) = ([contents], world.checkedParts.count)

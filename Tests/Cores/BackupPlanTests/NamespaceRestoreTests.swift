@@ -92,7 +92,7 @@ import Testing
         #expect(try created("services/web") == ["Service/web"])
         #expect(try created("database.example.org/a") == ["Database.example.org/a"])
         #expect(try created("svc/web", "secret/none") == nil)
-        #expect(throws: StorageError.self) { try created("database/a") }
+        #expect(throws: BackupError.self) { try created("database/a") }
     }
 
     @Test func `an object is created without its owners, and then linked to their new UIDs`() {

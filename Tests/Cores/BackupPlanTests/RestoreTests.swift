@@ -18,7 +18,7 @@ import Testing
     }
 
     private func rejection(_ body: () throws -> Void) -> String {
-        #expect(throws: StorageError.self, performing: body)?.description ?? ""
+        #expect(throws: BackupError.self, performing: body)?.description ?? ""
     }
 
     @Test mutating func `a time chooses the backup, and a deleted PVC comes back on its node`()

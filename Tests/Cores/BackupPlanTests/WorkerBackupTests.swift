@@ -61,7 +61,7 @@ import Testing
         world.isRepositoryStuck = true
         world.request(.cluster)
         world.run(seconds: 90)
-        #expect(world.objects.ledger?[.cluster]?.runner == "a")
+        #expect(world.objects.ledger?[.cluster]?.runner?.node == "a")
         // The user's own request does.
         try world.restore("files")
         world.run(seconds: 10)

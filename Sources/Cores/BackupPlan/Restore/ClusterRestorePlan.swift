@@ -1,7 +1,7 @@
 package import Base
 package import JSON
 package import Objects
-package import ReplicatedStorage
+import ReplicatedStorage
 
 /// How the objects of a cluster's snapshot are changed before the restored cluster starts, so that
 /// no Pod finds an empty volume.
@@ -23,10 +23,10 @@ package struct ClusterRestorePlan: Sendable {
     /// Of the cluster's snapshots, the one to restore.
     package static func choose(
         among all: [StoredBackup], _ choice: BackupChoice, _ ledger: BackupLedger? = nil
-    ) throws(StorageError) -> StoredBackup {
+    ) throws(BackupError) -> StoredBackup {
         let snapshots: [StoredBackup] = all.filter { $0.label.title == BackupLabel.clusterTitle }
         guard let chosen = try snapshots.choose(choice, ledger) else {
-            throw StorageError("the repository has no backup of a cluster\(choice.text)")
+            throw .failed("the repository has no backup of a cluster\(choice.text)")
         }
         if !choice.acceptsNewAddress {
             try all.checkWriters(of: chosen.label.series, until: choice.limit)
@@ -52,14 +52,17 @@ package struct ClusterRestorePlan: Sendable {
                     || (target.volume == nil && backup != nil)
             else { continue }
             var record: BackupRecord = BackupRecord(target.claim.title, at: now)
-            record.flags = [.keepsData]
+            record.restore.keepsData = true
             if let backup {
-                record.setSource(backup)
-                record.home = pending?.home ?? (target.volume == nil ? backup.label.node : "")
-                record.survivors = VolumeState.runs(from: backup.label.run, in: sources.lineage)
+                record.restore.setSource(backup)
+                record.restore.home =
+                    pending?.restore.home ?? (target.volume == nil ? backup.label.node : "")
+                record.restore.survivors = VolumeState.runs(
+                    from: backup.label.run, in: sources.lineage)
             }
             // What an unfinished restore has left is not the volume that its Pods knew.
-            let maySurvive: Bool = target.claim.restoreHold == nil || pending?.snapshot == ""
+            let wasSought: Bool = pending.map { $0.restore.source == nil } ?? false
+            let maySurvive: Bool = target.claim.restoreHold == nil || wasSought
             hold(target, record, maySurvive: maySurvive)
             claims.append((target.claim.title, backup))
             let isSought: Bool = backup == nil && records.last?.0 == .restore(target.claim.uid)
@@ -91,10 +94,10 @@ package struct ClusterRestorePlan: Sendable {
 
     private mutating func hold(_ target: BackupClaim, _ wanted: BackupRecord, maySurvive: Bool) {
         var (json, record): (JSON, BackupRecord) = (target.claim.json, wanted)
-        let hasBackup: Bool = !record.snapshot.isEmpty
+        let hasBackup: Bool = record.restore.source != nil
         if case .local(_, let node) = target.place, var volume = target.volume {
-            record.home = node
-            if !volume.isReclaimed { record.flags.insert(.retains) }
+            record.restore.home = node
+            if !volume.isReclaimed { record.restore.retains = true }
             if hasBackup { json = target.claim.unbound.json }
             // Without a backup, lifting the hold lets it start empty.
             volume.json["metadata"]?["annotations"]?[LocalProvisioner.createdAnnotation] = .none
@@ -106,7 +109,7 @@ package struct ClusterRestorePlan: Sendable {
             .string(RestoreHold.held.rawValue)
         changes.append((target.claim.key, json))
         let hasRoom: Bool = records.count < BackupLedger.claimsMax
-        if hasBackup || (maySurvive && !record.home.isEmpty && hasRoom) {
+        if hasBackup || (maySurvive && !record.restore.home.isEmpty && hasRoom) {
             records.append((.restore(target.claim.uid), record))
         }
     }

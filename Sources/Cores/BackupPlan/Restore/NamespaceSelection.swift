@@ -1,7 +1,7 @@
 import Base
 import JSON
 package import Objects
-package import ReplicatedStorage
+import ReplicatedStorage
 
 /// Which of a ``NamespaceRestorePlan``'s missing objects a restore creates.
 ///
@@ -52,7 +52,7 @@ package struct NamespaceSelection: Sendable {
 
 extension NamespaceRestorePlan {
     /// The objects that the user names as `KIND/NAME`; nil unless it has all of them.
-    package func items(named references: [String]) throws(StorageError) -> [Item]? {
+    package func items(named references: [String]) throws(BackupError) -> [Item]? {
         var named: [Item] = []
         for text in references {
             let found: [Item] = items.filter { $0.isNamed(text) }
@@ -61,7 +61,7 @@ extension NamespaceRestorePlan {
             guard let item = own.first ?? found.first else { return nil }
             guard !own.isEmpty || found.count == 1 else {
                 let all: [String] = found.map { shellWord($0.reference) }
-                throw StorageError("\(text) is ambiguous; give \(all.joined(separator: " or "))")
+                throw .failed("\(text) is ambiguous; give \(all.joined(separator: " or "))")
             }
             named.append(item)
         }

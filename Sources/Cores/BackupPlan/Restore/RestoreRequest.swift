@@ -44,14 +44,14 @@ package struct RestoreRequest: Sendable {
     package init(
         _ source: ObjectKey, as name: String?, _ choice: BackupChoice, from all: [StoredBackup],
         _ objects: BackupObjects, classes: [StorageClass], on node: String
-    ) throws(StorageError) {
+    ) throws(BackupError) {
         let title: String = "\(source.namespace)/\(source.name)"
         let offered: [StoredBackup]? =
             choice.series == nil ? objects.ledger?.withoutClones(all) : nil
         let own: [StoredBackup] = (offered ?? all).without(objects.ledger?.unusable ?? [])
             .filter { $0.label.title == title }
         guard let backup = try own.choose(choice, objects.ledger) else {
-            throw StorageError("PVC \(title) has no backup\(choice.text)")
+            throw .failed("PVC \(title) has no backup\(choice.text)")
         }
         alternative = own.alternative(to: backup)
         let key: ObjectKey = ObjectKey(
@@ -67,26 +67,26 @@ package struct RestoreRequest: Sendable {
 
         let advice: String = "delete the PVC, or restore into another with --as"
         if existing?.volume == nil, !isReplicated, storage?.isLocal != true {
-            throw StorageError(
+            throw .failed(
                 "the StorageClass \"\(claim.className ?? "")\" is missing, or neither local nor "
                     + "replicated; create PVC \(key.name) with such a class first, or see --class "
                     + "in \"podmesh storage enable --help\"")
         }
         if existing?.volume != nil, existing?.place == nil {
-            throw StorageError("PVC \(key.name) is neither local nor replicated; \(advice)")
+            throw .failed("PVC \(key.name) is neither local nor replicated; \(advice)")
         }
         if case .local(_, let own) = existing?.place, objects.node(named: own)?.isReady != true {
-            throw StorageError("PVC \(key.name) is on \(own), which is not Ready; \(advice)")
+            throw .failed("PVC \(key.name) is on \(own), which is not Ready; \(advice)")
         }
         guard !claim.isBeingDeleted else {
-            throw StorageError("PVC \(key.name) is being deleted; wait until it is gone")
+            throw .failed("PVC \(key.name) is being deleted; wait until it is gone")
         }
         guard claim.isBlock == backup.label.isBlock else {
-            throw StorageError("PVC \(key.name) has another volumeMode than the backup; \(advice)")
+            throw .failed("PVC \(key.name) has another volumeMode than the backup; \(advice)")
         }
         let needed: Int64 = backup.bytesNeeded(in: claim)
         guard !isReplicated || claim.requestedBytes >= needed else {
-            throw StorageError(
+            throw .failed(
                 "PVC \(key.name) is smaller than the backup's \(sizeText(needed)); "
                     + "expand it first")
         }
@@ -114,21 +114,21 @@ package struct RestoreRequest: Sendable {
     /// Whether an earlier command has asked for the same.
     package func isRecorded(in ledger: BackupLedger?) -> Bool {
         guard let claim = existing?.claim, claim.restoreHold != nil,
-            let record = ledger?[.restore(claim.uid)]
+            let restore = ledger?[.restore(claim.uid)]?.restore
         else { return false }
-        return record.snapshot == backup.shortID && !record.flags.contains(.keepsData)
-            && record.flags.contains(.partial) == isPartial
+        return restore.source?.shortID == backup.shortID && !restore.keepsData
+            && restore.isPartial == isPartial
     }
 
     /// Call it before and after ``hold``. Pods that came later wait for the restore.
-    package func requireUnused(by pods: [Pod]) throws(StorageError) {
+    package func requireUnused(by pods: [Pod]) throws(BackupError) {
         let isHeld: Bool = existing?.claim.restoreHold != nil
         let user: Pod? = pods.first {
             $0.uses(claim: target.name) && $0.nodeName != nil && !$0.isFinished
                 && !(isHeld && $0.containerStatuses.allSatisfy { $0["containerID"] == nil })
         }
         guard let user else { return }
-        throw StorageError(
+        throw .failed(
             "Pod \(user.name) uses PVC \(target.name); scale its workload to zero, or restore "
                 + "into another PVC with --as")
     }
@@ -161,22 +161,22 @@ package struct RestoreRequest: Sendable {
 
     /// - Parameter claim: as it is after ``hold``.
     package func record(for claim: VolumeClaim, in ledger: BackupLedger, at now: WallTime)
-        throws(StorageError) -> ObjectWrite
+        throws(BackupError) -> ObjectWrite
     {
         guard existing?.claim.uid ?? claim.uid == claim.uid else {
-            throw StorageError("PVC \(target.name) has changed meanwhile; repeat the command")
+            throw .failed("PVC \(target.name) has changed meanwhile; repeat the command")
         }
         if isRecorded(in: ledger), var known = ledger[.restore(claim.uid)] {
             // It spares the pause after a failure.
-            if !known.isRunning { known.flags.insert(.requested) }
+            if !known.isRunning { known.isRequested = true }
             return ledger.write([(.restore(claim.uid), known)])
         }
         var record: BackupRecord = BackupRecord(claim.title, at: now)
-        record.setSource(backup)
-        record.home = home
+        record.restore.setSource(backup)
+        record.restore.home = home
         if isPartial {
-            record.flags = [.partial]
-            record.defect = "the files named in /\(Self.damageListName) were left out"
+            record.restore.isPartial = true
+            record.restore.defect = "the files named in /\(Self.damageListName) were left out"
         }
         return ledger.write([(.restore(claim.uid), record)])
     }

@@ -42,7 +42,7 @@ package struct RestoreSources: Sendable {
         // Tenants can write it.
         let restored: String? = claim.metadata.annotations[BackupClaim.restoredAnnotation]
         let own: [StoredBackup] = named.filter { $0.label.uid == claim.uid }
-        return find(ledger?[.restore(claim.uid)]?.source)
+        return find(ledger?[.restore(claim.uid)]?.restore.source?.id)
             ?? own.filter(\.isConfirmed).newest(in: [origin.label.series], until: limit)
             ?? find(restored, under: "\(claim.namespace)/")
             ?? (try? own.choose(BackupChoice(until: limit), ledger))

@@ -81,7 +81,7 @@ struct BackupAttempt: Sendable {
             options.pauseMax = .seconds(Int64(settings[.pauseSeconds]))
         }
         options.readsAllFiles = ledger.damage != nil
-        if let stamp = target.flatMap({ ledger[.claim($0.claim.uid)]?.stamp }), !stamp.isEmpty {
+        if let stamp = target.flatMap({ ledger[.claim($0.claim.uid)]?.history.stamp }) {
             options.expectedRuns = VolumeState.runs(from: stamp, in: ledger.lineage)
         }
     }

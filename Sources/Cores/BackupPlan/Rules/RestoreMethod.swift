@@ -33,7 +33,7 @@ package struct VolumeState: Sendable, Equatable, Codable {
 }
 
 package struct RestoreOptions: Sendable, Equatable, Codable {
-    /// The ``BackupRecord/source``.
+    /// The ``Restore/Source/id``.
     package let id: String
     package let method: RestoreMethod
     /// Leaves out the files that are damaged.
@@ -51,15 +51,13 @@ package enum RestoreMethod: Sendable, Equatable, Codable {
     /// The volume is erased first. If it has data, the backup is read back before.
     case inPlace
 
-    static let noData: String = "it has no backup to restore, and its node has none of its data"
-
     /// Nil if the volume has survived, and needs no restore.
-    init?(_ record: BackupRecord, to target: BackupClaim, _ state: VolumeState)
-        throws(StorageError)
+    init?(_ restore: Restore, to target: BackupClaim, _ state: VolumeState)
+        throws(RunFailure)
     {
-        guard !record.snapshot.isEmpty else {
+        guard let source = restore.source else {
             // Without a backup, whatever has survived is the only copy.
-            guard state.hasData else { throw StorageError(Self.noData) }
+            guard state.hasData else { throw .noData }
             return nil
         }
         let isLocal: Bool = target.volume?.image == nil
@@ -67,15 +65,15 @@ package enum RestoreMethod: Sendable, Equatable, Codable {
             self = isLocal ? .staged : .inPlace
             return
         }
-        guard !record.flags.contains(.partial) else {
-            throw StorageError("--partial overwrites no data; restore into a new PVC with --as")
+        guard !restore.isPartial else {
+            throw .other("--partial overwrites no data; restore into a new PVC with --as")
         }
-        if record.flags.contains(.keepsData) {
-            if state.hasSurvived(since: record.survivors, isStamped: record.size != nil) {
+        if restore.keepsData {
+            if state.hasSurvived(since: restore.survivors, isStamped: source.size != nil) {
                 return nil
             }
             guard isLocal else {
-                throw StorageError(
+                throw .other(
                     "its volume holds other data than was backed up, as after a rehearsal; "
                         + "overwrite it with \"\(target.command("restore"))\", or keep it with "
                         + "\"\(target.releaseCommand)\"")
@@ -83,7 +81,7 @@ package enum RestoreMethod: Sendable, Equatable, Codable {
             self = .keepingOld
             return
         }
-        let size: Int64 = record.size ?? (isLocal ? 0 : target.volume?.bytes ?? 0)
+        let size: Int64 = source.size ?? (isLocal ? 0 : target.volume?.bytes ?? 0)
         // Where even erasing makes no room, a staged attempt fails without harm.
         let fitsAlone: Bool = !isLocal || size <= state.spareBytes + state.usedBytes
         self = size > state.spareBytes && fitsAlone ? .inPlace : .staged

@@ -1,6 +1,5 @@
 import Base
 package import Objects
-package import ReplicatedStorage
 
 /// Which backups are kept.
 extension [StoredBackup] {
@@ -16,7 +15,7 @@ extension [StoredBackup] {
     ///
     /// - Parameter series: nil for this cluster's.
     package func forgettable(of claim: ObjectKey?, series: String?, _ objects: BackupObjects)
-        throws(StorageError) -> [StoredBackup]
+        throws(BackupError) -> [StoredBackup]
     {
         let own: String = objects.ledger?.series ?? ""
         let title: String? = claim.map { "\($0.namespace)/\($0.name)" }
@@ -27,15 +26,15 @@ extension [StoredBackup] {
                 && (isDeleted || label.series != own)
         }
         guard !chosen.isEmpty else {
-            throw StorageError(
+            throw .failed(
                 "there is no such backup of a deleted PVC or of another cluster; see \"podmesh "
                     + "backup list\"")
         }
         let needed: BackupRecord? = objects.ledger?.sorted.first { subject, record in
-            subject.isRestore && chosen.contains { $0.shortID == record.snapshot }
+            subject.isRestore && chosen.contains { $0.shortID == record.restore.source?.shortID }
         }?.record
         if let needed {
-            throw StorageError("PVC \(needed.title) is waiting to be restored from one of them")
+            throw .failed("PVC \(needed.title) is waiting to be restored from one of them")
         }
         return chosen
     }
@@ -51,7 +50,7 @@ extension [StoredBackup] {
             let group: [StoredBackup] = all.filter(\.isConfirmed)
             guard !group.isEmpty else { continue }
             var kept: Set<String> = Set(group.prefix(settings[.keepLast]).map(\.id))
-            let accepted: UInt64 = ledger[.claim(uid)]?.acceptedOrder ?? 0
+            let accepted: UInt64 = ledger[.claim(uid)]?.history.acceptedOrder ?? 0
             for candidates in [group, group.filter(\.isSound)] {
                 kept.formUnion(candidates.lastOfEachSize(after: accepted).map(\.id))
             }
@@ -67,10 +66,10 @@ extension [StoredBackup] {
         // The sources of restores, and each last success that the user has not given up.
         // A short ID that two backups have keeps both.
         let givenUp: Set<Substring> = Set(ledger.discarded.map { $0.prefix(beforeByte: "@") })
-        var needed: Set<String> = Set(ledger.records.values.map(\.displaced))
-        for (subject, record) in ledger.records
-        where subject.isRestore || !givenUp.contains(record.snapshot[...]) {
-            needed.insert(record.snapshot)
+        var needed: Set<String?> = []
+        for record in ledger.records.values {
+            needed.formUnion([record.restore.source?.shortID, record.history.displaced])
+            if let id = record.history.lastID, !givenUp.contains(id[...]) { needed.insert(id) }
         }
         return filter { expired.contains($0.id) && !needed.contains($0.shortID) }
     }

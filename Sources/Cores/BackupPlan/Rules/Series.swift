@@ -1,7 +1,6 @@
 package import Base
 package import JSON
 import Objects
-package import ReplicatedStorage
 import Store
 
 /// The rule that copies of a cluster keep out of each other's backups. Each writes and prunes a
@@ -34,11 +33,12 @@ extension BackupLedger {
         let label: BackupLabel = backup.label
         if isOfRestoredCopy(backup) { return true }
         guard label.series == series, backup.receipt != nil else { return false }
-        guard let record = self[label.uid.isEmpty ? .cluster : .claim(label.uid)], record.order > 0
+        guard let record = self[label.uid.isEmpty ? .cluster : .claim(label.uid)],
+            record.history.order > 0
         else { return label.order > version }
-        return label.order > record.order
-            || (label.order == record.order && record.error.isEmpty
-                && record.snapshot != backup.firstID)
+        return label.order > record.history.order
+            || (label.order == record.history.order && record.failure == nil
+                && record.history.lastID != backup.firstID)
     }
 
     /// Without the backups that a clone has added to this series, or to one that both have left.
@@ -82,12 +82,12 @@ extension BackupLedger {
     package func patch(beginning name: String, isShared: Bool) -> JSON {
         let changes: [(BackupSubject, BackupRecord?)] = sorted.map { subject, old in
             var record: BackupRecord = old
-            if subject.isBackup || old.isRunning { record.flags.insert(.requested) }
-            (record.runner, record.run) = ("", "")
+            if subject.isBackup || old.isRunning { record.isRequested = true }
+            record.runner = nil
             return (subject, record)
         }
-        let last: [String] = sorted.filter { isShared && $0.subject.isBackup }.map(
-            \.record.snapshot)
+        let last: [String] = sorted.filter { isShared && $0.subject.isBackup }
+            .map { $0.record.history.lastID ?? "" }
         let notes: Notes = [
             .series: name, .ancestors: lineage.joined(separator: " "),
             .sharedSeries: isShared ? series : "",
@@ -112,7 +112,7 @@ extension [StoredBackup] {
     }
 
     /// The same, or else from the only series that has one. Throws if there are several.
-    package func choose(_ choice: BackupChoice, _ ledger: BackupLedger?) throws(StorageError)
+    package func choose(_ choice: BackupChoice, _ ledger: BackupLedger?) throws(BackupError)
         -> StoredBackup?
     {
         let limit: WallTime? = choice.limit
@@ -133,14 +133,14 @@ extension [StoredBackup] {
                 + "until \(backup.time.rfc3339)" + (label.writer.map { ", written by \($0)" } ?? "")
                 + ((parent ?? label.parentSeries).map { ", a copy or successor of \($0)" } ?? "")
         }
-        throw StorageError(
+        throw .failed(
             "the repository has backups of several clusters; choose one with --series:"
                 + lines.joined())
     }
 
     /// Throws if a node has written the series from two addresses. Only the user knows whether it
     /// has moved, or whether a clone has written and the original has not run since.
-    func checkWriters(of series: String, until limit: WallTime?) throws(StorageError) {
+    func checkWriters(of series: String, until limit: WallTime?) throws(BackupError) {
         let own: [StoredBackup] = filter { $0.label.series == series }
             .filter { $0.time.seconds <= limit?.seconds ?? .max }
             .sorted { $0.label.order > $1.label.order }
@@ -150,7 +150,7 @@ extension [StoredBackup] {
                 let next = later.updateValue(writer, forKey: writer.prefix(beforeByte: "@")),
                 next != writer
             else { continue }
-            throw StorageError(
+            throw .failed(
                 "\(writer) has written backups until \(backup.time.rfc3339), and \(next) since; if "
                     + "that is the same node, add --accept-new-address; if it is a clone, give "
                     + "--at with a time before it first ran")

@@ -1,6 +1,6 @@
 import Base
 import Objects
-package import ReplicatedStorage
+import ReplicatedStorage
 
 /// What a check reads. Each scope includes the repository's structure.
 package enum CheckScope: Sendable, Equatable {
@@ -50,8 +50,8 @@ extension BackupLedger {
     }
 
     func scope(of check: BackupRecord, _ settings: ResticSettings) -> CheckScope {
-        if check.flags.contains(.readsData) { return .all }
-        if check.flags.contains(.requested) { return .structure }
+        if check.readsData { return .all }
+        if check.isRequested { return .structure }
         let last: Int = Int(notes[.verifiedPart].flatMap { UInt16($0) } ?? 0)
         return .part(last % settings[.verifyDays] + 1, of: settings[.verifyDays])
     }
@@ -77,21 +77,22 @@ extension BackupLedger {
 extension BackupObjects {
     /// A repair must not take away what a restore is waiting for. Nor may it give up the backups of
     /// a PVC whose volume, once it is backed up again, might bring their lost data back.
-    package func requireRepairable(givingUp lost: [StoredBackup] = []) throws(StorageError) {
+    package func requireRepairable(givingUp lost: [StoredBackup] = []) throws(BackupError) {
         for target in sortedClaims {
             let (uid, title): (String, String) = (target.claim.uid, target.claim.title)
             let isHeld: Bool = target.claim.restoreHold != nil
-            if isHeld, let restore = ledger?[.restore(uid)], restore.lastSuccess == nil,
-                !restore.snapshot.isEmpty
+            if isHeld, let record = ledger?[.restore(uid)], record.restorePhase == .pending,
+                record.restore.source != nil
             {
-                throw StorageError(
+                throw .failed(
                     "PVC \(title) is being restored; let that end, or cancel it with "
                         + "\"\(target.releaseCommand)\"")
             }
-            if target.exclusion == nil, isHeld || ledger?[.claim(uid)]?.error != "",
+            let isRenewed: Bool = ledger?[.claim(uid)].map { $0.failure == nil } ?? false
+            if target.exclusion == nil, isHeld || !isRenewed,
                 lost.contains(where: { $0.label.uid == uid })
             {
-                throw StorageError(
+                throw .failed(
                     "PVC \(title) was not backed up again, which might mend its damaged backups; "
                         + "see \"podmesh doctor\", or annotate it with "
                         + "\(BackupClaim.annotation)=false, and repeat the command")

@@ -55,12 +55,6 @@ package struct TransferPatience: Sendable {
 
 // What a worker reports reaches the ledger, Events, terminals and arithmetic.
 
-extension StorageError {
-    package init(_ message: String, from peer: String) {
-        self.init("\(peer): \(BackupOutcome.printable(message))")
-    }
-}
-
 extension VolumeState {
     package init(reported: VolumeState) {
         self.init(
@@ -77,7 +71,7 @@ extension SavedBackup {
         (flaw, tear, start) = (stored.flaw, reported.tear, reported.start)
         pause = reported.pause.map { max(.zero, min($0, .minutes(60))) }
         stamp = reported.stamp?.asStamp
-        hookFailures = reported.hookFailures.mapValues { BackupOutcome.printable($0) }
+        hookFailures = reported.hookFailures.mapValues { $0.printable() }
     }
 }
 
@@ -86,5 +80,5 @@ extension Int64 {
 }
 
 extension String {
-    fileprivate var asStamp: String { BackupOutcome.printable(self, bytesMax: 32) }
+    fileprivate var asStamp: String { printable(bytesMax: 32) }
 }

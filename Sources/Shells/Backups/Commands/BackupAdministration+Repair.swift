@@ -4,7 +4,6 @@ import ClusterSetup
 import Glibc
 import HostSystem
 import Objects
-import ReplicatedStorage
 
 /// `podmesh backup repair`. It can be repeated after an interruption.
 ///
@@ -90,8 +89,7 @@ extension ResticProcess {
                     guard words.contains(id.prefix(8)) else { return false }
                     let outcome: Outcome = try run(
                         ["cat", kind, "--no-lock", id], output: "/dev/null")
-                    let signs: [String] = ["does not match ID", "invalid data returned"]
-                    return complaint(in: outcome, with: signs) != nil
+                    return outcome.has(.damagedFile)
                 }
         }
         return try named("pack").map { "data/\($0.prefix(2))/\($0)" }
@@ -112,7 +110,7 @@ extension ResticProcess {
             rest.removeAll(where: packs.contains)
         }
         guard kind == .directory || rest.isEmpty else {
-            throw StorageError(
+            throw BackupError.failed(
                 "this version of restic cannot remove these files. Move them out of \(location) on "
                     + "its server, and repeat the command:" + rest.map { "\n    \($0)" }.joined())
         }
@@ -129,9 +127,7 @@ extension ResticProcess {
         guard !ids.isEmpty else { return [] }
         let outcome: Outcome = try run(["stats", "--no-lock", "--mode", "raw-data"] + ids)
         guard outcome.exitCode != 0 else { return [] }
-        guard complaint(in: outcome, with: ["> not found", "not found in repository"]) != nil else {
-            throw failure("stats", outcome)
-        }
+        guard outcome.has(.missingBlob) else { throw failure("stats", outcome) }
         guard ids.count > 1 else { return ids }
         return try incomplete(among: Array(ids[..<(ids.count / 2)]))
             + incomplete(among: Array(ids[(ids.count / 2)...]))

@@ -58,16 +58,16 @@ extension BackupAdministration {
         let uid: String = VolumeClaim(try await api.get(key) ?? [:]).uid
         var result: String = ""
         try await change { ledger in
-            if var record = ledger[.restore(uid)], record.lastSuccess != nil {
-                (record.defect, result) = ("", "Its Pods may start.")
+            if var record = ledger[.restore(uid)], record.restorePhase != .pending {
+                (record.restore.defect, result) = (nil, "Its Pods may start.")
                 return ledger.write([(.restore(uid), record)])
             }
-            guard var record = ledger[.claim(uid)], record.showsLoss else {
-                throw StorageError(
+            guard var record = ledger[.claim(uid)], record.history.showsLoss else {
+                throw BackupError.failed(
                     "PVC \(key.namespace)/\(key.name) has no restore that waits, and no backup "
                         + "that has shrunk; see \"podmesh backup list\"")
             }
-            record.acceptLoss()
+            record.history.acceptLoss()
             result = "Its earlier backups will expire like any others."
             return ledger.write([(.claim(uid), record)])
         }
@@ -83,20 +83,18 @@ extension BackupAdministration {
                 let annotations: [String: String]? =
                     objects.claims[claim.uid]?.claim.metadata.annotations
                 guard annotations?[BackupClaim.restoredAnnotation] == backup.shortID else {
-                    throw StorageError("the restore was cancelled")
+                    throw BackupError.failed("the restore was cancelled")
                 }
                 return say("PVC \(claim.title) is restored.")
             }
             let record: BackupRecord? = objects.ledger?[.restore(claim.uid)]
-            if let record, !record.isRunning, !record.flags.contains(.requested),
-                !record.error.isEmpty
-            {
-                throw StorageError(
-                    "\(record.error)\nThe daemon keeps trying, and Pods wait. To give up: "
+            if case .failed(let failure) = record?.state {
+                throw BackupError.failed(
+                    "\(failure)\nThe daemon keeps trying, and Pods wait. To give up: "
                         + target.releaseCommand)
             }
             let (state, fix): (String, String) = BackupReport.restore(of: target, record, objects)
-            if let record, record.lastSuccess != nil, !record.defect.isEmpty {
+            if case .awaitingAcceptance = record?.restorePhase {
                 return say("\(claim.title): \(state); \(fix).")
             }
             if exchange(&shown, with: state) != state { say("\(claim.title): \(state)") }

@@ -1,14 +1,15 @@
+import BackupPlan
 import ClusterSetup
 import JSON
 package import Objects
-import ReplicatedStorage
 
 /// `podmesh backup allow` and `accept --host-path`, which lift the safeguards of a restore.
 extension BackupAdministration {
     package func allow(_ allowances: [Rehearsal.Allowance]) async throws {
         let settings: ClusterSettings = try await settings()
         guard var rehearsal = Rehearsal(settings) else {
-            throw StorageError("this cluster is no rehearsal; run this on a rehearsal's server")
+            throw BackupError.failed(
+                "this cluster is no rehearsal; run this on a rehearsal's server")
         }
         rehearsal.allow(allowances)
         try await write(rehearsal.fields.map { ($0.field, $0.value) }, to: settings)
@@ -21,7 +22,7 @@ extension BackupAdministration {
         var expected: ExpectedData = ExpectedData(settings)
         let known: String = expected.paths.map(shellWord).joined(separator: " ")
         for path in hostPaths where !expected.accept(path) {
-            throw StorageError(
+            throw BackupError.failed(
                 "no Pod waits for data in \(shellWord(path))"
                     + (known.isEmpty ? "" : "; give any of these once: \(known)"))
         }

@@ -95,7 +95,7 @@ package struct BackupAdministration: Sendable {
 
     func requireWritable(_ objects: BackupObjects) throws {
         guard objects.ledger?.isRehearsal == true else { return }
-        throw StorageError("this cluster is a rehearsal, and never writes to the repository")
+        throw BackupError.failed("this cluster is a rehearsal, and never writes to the repository")
     }
 
     /// Makes the write that `decide` derives from the newest ledger.
@@ -110,7 +110,7 @@ package struct BackupAdministration: Sendable {
         }
     }
 
-    private static let notBegun: StorageError = StorageError(
+    private static let notBegun: BackupError = .failed(
         "the daemons have not begun with backups; see \"podmesh doctor\"")
 
     /// Waits until the ledger knows the subjects, and has a new repository opened.
@@ -150,7 +150,7 @@ package struct BackupAdministration: Sendable {
         }
         try await prepare(for: subjects, objects)
         guard !subjects.isEmpty else {
-            throw StorageError("there is no such PVC to back up; see \"podmesh backup list\"")
+            throw BackupError.failed("there is no such PVC to back up; see \"podmesh backup list\"")
         }
         for problem in objects.settings.map(nodeProblems) ?? [] { say("warning: \(problem)") }
         try await run(subjects, objects)
@@ -159,9 +159,9 @@ package struct BackupAdministration: Sendable {
     package func check(readsData: Bool) async throws {
         let objects: BackupObjects = try await objects()
         try await prepare(for: [.check], objects)
-        try await run([.check], objects, flags: readsData ? [.readsData] : [])
+        try await run([.check], objects, readsData: readsData)
         guard let damage = try await api.ledger()?.damage else { return }
-        throw StorageError(
+        throw BackupError.failed(
             "this check has not read the data that was found damaged (\(damage.message)); add "
                 + "--read-data, or \(RepositoryDamage.remedy)")
     }
@@ -183,13 +183,14 @@ package struct BackupAdministration: Sendable {
 
     /// Asks for a run of each, and reports them as they end.
     func run(
-        _ subjects: [BackupSubject], _ objects: BackupObjects, flags: Set<BackupRecord.Flag> = []
+        _ subjects: [BackupSubject], _ objects: BackupObjects, readsData: Bool = false
     ) async throws {
         try await change { ledger in
             ledger.write(
                 subjects.map { subject in
                     var record: BackupRecord? = ledger[subject]
-                    record?.flags.formUnion(flags.union([.requested]))
+                    record?.isRequested = true
+                    if readsData { record?.readsData = true }
                     return (subject, record)
                 })
         }
@@ -200,34 +201,40 @@ package struct BackupAdministration: Sendable {
         while !waiting.isEmpty {
             try await Task.sleep(for: .milliseconds(Instant.now - start < .seconds(5) ? 50 : 250))
             guard let ledger = try await api.ledger() else { throw Self.notBegun }
-            let running: [BackupRecord] = ledger.sorted.map(\.record).filter(\.isRunning)
-            if !running.isEmpty { idleSince = .now }
-            for line in running.map({ "\($0.name): running on \($0.runner)" })
-            where said.insert(line).inserted {
-                say(line)
+            let running: [String] = ledger.sorted.compactMap { _, record in
+                record.runner.map { "\(record.name): running on \($0.node)" }
             }
+            if !running.isEmpty { idleSince = .now }
+            for line in running where said.insert(line).inserted { say(line) }
             waiting.removeAll { subject in
                 guard let record = ledger[subject] else { return true }
-                let isOver: Bool = !record.isRunning && !record.flags.contains(.requested)
-                guard isOver || Instant.now - idleSince > .seconds(30) else { return false }
-                var error: String =
-                    isOver ? record.error : "no node has begun it; it runs when its node is up"
-                if error.isEmpty, subject.isBackup,
-                    let doubt = BackupReport.doubt(about: record, of: objects.claim(of: subject))
+                var error: String?
+                switch record.state {
+                case .idle: break
+                case .failed(let failure): error = failure.description
+                case .requested, .running:
+                    guard Instant.now - idleSince > .seconds(30) else { return false }
+                    error = "no node has begun it; it runs when its node is up"
+                }
+                if error == nil, subject.isBackup,
+                    let doubt = BackupReport.doubt(
+                        about: record.history, of: objects.claim(of: subject))
                 {
                     let text: String = "the backup \(doubt.message); \(doubt.fix)"
-                    if record.defect.isEmpty {
+                    if record.history.defect == nil {
                         say("\(record.name): \(text)")
                     } else {
                         error = text
                     }
                 }
-                say("\(record.name): \(error.isEmpty ? "done" : "failed: \(error)")")
-                if !error.isEmpty { failureCount += 1 }
+                say("\(record.name): \(error.map { "failed: \($0)" } ?? "done")")
+                if error != nil { failureCount += 1 }
                 return true
             }
         }
-        if failureCount > 0 { throw StorageError("\(failureCount) of \(subjects.count) failed") }
+        if failureCount > 0 {
+            throw BackupError.failed("\(failureCount) of \(subjects.count) failed")
+        }
     }
 }
 
@@ -245,7 +252,7 @@ extension ResticProcess {
         let deadline: Instant = .now + limit
         restic.supervisor = { _, _ in
             guard deadline < .now else { return }
-            throw StorageError("the repository has not listed its backups in time")
+            throw BackupError.failed("the repository has not listed its backups in time")
         }
         let listing: RepositoryListing = try await onThreadOfItsOwn { [restic] in try restic.list()
         }

@@ -8,7 +8,6 @@ import JSON
 package import NodeConfiguration
 package import Objects
 import PKI
-import ReplicatedStorage
 import Store
 import StoreViews
 
@@ -38,12 +37,12 @@ package struct ClusterRestore: Sendable {
             .snapshot[BackupLedger.key]?.object
         let annotations: [String: String] = ObjectMeta(ledger?["metadata"] ?? [:]).annotations
         guard let origin = annotations[ClusterRestorePlan.originAnnotation] else {
-            throw StorageError(
+            throw BackupError.failed(
                 "this node belongs to a cluster; restore on a new machine, or run \"podmesh reset\""
             )
         }
         guard ledger.map(BackupLedger.init)?.isRehearsal == isRehearsal else {
-            throw StorageError(
+            throw BackupError.failed(
                 "this node's cluster is \(isRehearsal ? "no" : "a") rehearsal; restore on another "
                     + "machine, or run \"podmesh reset\" first")
         }
@@ -98,7 +97,7 @@ package struct ClusterRestore: Sendable {
             ("backup.copyCommand", configuration.backup.copyCommand),
         ]
         guard let field = fields.first(where: { !$0.value.isEmpty }) else { return }
-        throw StorageError(
+        throw BackupError.failed(
             "a rehearsal must not share \(field.name) with production; remove that field from this "
                 + "machine's configuration")
     }
@@ -130,8 +129,8 @@ extension ResticProcess {
         defer { withExtendedLifetime(file) {} }
         do {
             try dump(Self.clusterName, of: backup.id, to: file.path)
-        } catch let error as DamageError {
-            throw StorageError(
+        } catch BackupError.damage(let error) {
+            throw BackupError.failed(
                 "the cluster's backup of \(backup.time.rfc3339) is damaged; choose an earlier one "
                     + "with --at: \(error)")
         }

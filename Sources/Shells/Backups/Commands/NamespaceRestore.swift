@@ -35,7 +35,7 @@ package struct NamespaceRestore {
     package mutating func run(_ choice: BackupChoice, confirm: () throws -> Void) async throws {
         let present: JSON? = try await api.get(namespace)
         guard present?["metadata"]?["deletionTimestamp"] == nil else {
-            throw StorageError(
+            throw BackupError.failed(
                 "namespace \(namespace.name) is being deleted; wait until it is gone")
         }
         let objects: BackupObjects = try await administration.objects()
@@ -80,7 +80,7 @@ package struct NamespaceRestore {
         try confirm()
         try await restore(missing, of: whole, claims, requests)
         guard failures.isEmpty else {
-            throw StorageError(
+            throw BackupError.failed(
                 "not everything is back; remove the causes, and repeat the command:"
                     + failures.map { "\n    \($0)" }.joined())
         }
@@ -144,11 +144,11 @@ package struct NamespaceRestore {
         }
         guard references.isEmpty else {
             let names: String = references.joined(separator: " and ")
-            throw StorageError(
+            throw BackupError.failed(
                 "namespace \(namespace.name) has no backup with \(names)\(choice.text). "
                     + "Without --only, the command lists what it can restore")
         }
-        throw StorageError("namespace \(namespace.name) has no backup\(choice.text)")
+        throw BackupError.failed("namespace \(namespace.name) has no backup\(choice.text)")
     }
 
     private func items(in snapshot: Snapshot) -> [Item] {
@@ -178,9 +178,10 @@ package struct NamespaceRestore {
         let backup: StoredBackup? = sources.backup(of: claim)
         if let present = objects.claims.values.first(where: { $0.claim.key == claim.key }) {
             // An interrupted run has left it held, perhaps before it recorded the restore.
-            let pending: String? = objects.ledger?[.restore(present.claim.uid)]?.snapshot
+            let pending: Restore? = objects.ledger?[.restore(present.claim.uid)]?.restore
             guard present.claim.restoreHold != nil, let backup,
-                pending.map({ $0 == backup.shortID }) ?? isUnlinked(present.claim.json)
+                pending.map({ $0.source?.shortID == backup.shortID })
+                    ?? isUnlinked(present.claim.json)
             else {
                 let advice: String =
                     backup == nil ? "" : "; to overwrite it, run \"\(present.command("restore"))\""

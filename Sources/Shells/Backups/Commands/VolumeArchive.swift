@@ -20,7 +20,9 @@ package struct VolumeArchive: Sendable {
         _ configuration: MachineConfiguration, claim: String, namespace: String, file: String
     ) throws {
         guard [claim, namespace].allSatisfy({ $0.wholeMatch(of: /[a-z0-9][-.a-z0-9]*/) != nil })
-        else { throw StorageError("invalid PVC name or namespace; see \"kubectl get pvc -A\"") }
+        else {
+            throw BackupError.failed("invalid PVC name or namespace; see \"kubectl get pvc -A\"")
+        }
         (self.configuration, api) = (configuration, StorageAPI(configuration))
         claimKey = ObjectKey(.persistentVolumeClaims, namespace: namespace, name: claim)
         self.file = file.hasBytePrefix("/") ? file : "./" + file
@@ -28,7 +30,7 @@ package struct VolumeArchive: Sendable {
 
     private func claim() async throws -> VolumeClaim {
         guard let json = try await api.get(claimKey) else {
-            throw StorageError(
+            throw BackupError.failed(
                 "namespace \(claimKey.namespace) has no PVC \(claimKey.name); "
                     + "see \"kubectl get pvc -A\"")
         }
@@ -51,17 +53,18 @@ package struct VolumeArchive: Sendable {
     private func localPath(of volume: PersistentVolume, _ claim: VolumeClaim) async throws -> String
     {
         guard let path = volume.localPath, !claim.isBlock else {
-            throw StorageError("the PVC is neither replicated nor a local directory")
+            throw BackupError.failed("the PVC is neither replicated nor a local directory")
         }
         let nodes: [Node] = try await api.list()
         let holders: [Node] = nodes.filter { volume.isReachable(from: $0) }
         if holders.contains(where: { $0.name == configuration.name.text }) { return path }
         if let worker = holders.first, holders.allSatisfy(\.isWorker) {
-            throw StorageError(
+            throw BackupError.failed(
                 "the PVC is on worker \(worker.name), and its class is not local; "
                     + "copy the files in \(path) on that node, or use \"kubectl cp\"")
         }
-        throw StorageError("run this on the node that \"kubectl describe pv \(volume.name)\" names")
+        throw BackupError.failed(
+            "run this on the node that \"kubectl describe pv \(volume.name)\" names")
     }
 
     /// Nil unless podmesh has provisioned the volume on a worker.
@@ -81,12 +84,14 @@ package struct VolumeArchive: Sendable {
             !$0.isFinished && $0.nodeName != nil && $0.uses(claim: claimKey.name)
         }
         if let user {
-            throw StorageError("Pod \(user.name) uses the PVC; scale its workload to zero")
+            throw BackupError.failed("Pod \(user.name) uses the PVC; scale its workload to zero")
         }
     }
 
     package func export(say: (String) -> Void) async throws {
-        guard access(file, F_OK) != 0 else { throw StorageError("\(file) exists; choose another") }
+        guard access(file, F_OK) != 0 else {
+            throw BackupError.failed("\(file) exists; choose another")
+        }
         let (claim, volume): (VolumeClaim, PersistentVolume) = try await (claim(), volume())
         let draft: String = file + ".part"
         unlink(draft)
@@ -133,7 +138,7 @@ package struct VolumeArchive: Sendable {
         do {
             try hooks.requireSuccess(of: .post, failures)
         } catch {
-            throw StorageError("\(file) is complete, but \(error)")
+            throw BackupError.failed("\(file) is complete, but \(error)")
         }
     }
 
@@ -163,7 +168,7 @@ package struct VolumeArchive: Sendable {
         try await unpack(into: path)
     }
 
-    static let notEmpty: StorageError = StorageError(
+    static let notEmpty: BackupError = .failed(
         "the PVC has been used; import into a new one")
 
     private func openArchive() throws -> (File, options: [String]) {
@@ -211,7 +216,7 @@ package struct VolumeArchive: Sendable {
             let remedy: String =
                 isOutOfSpace
                 ? "The PVC is too small for these bytes or files. Expand it and repeat" : "Repeat"
-            throw StorageError(
+            throw BackupError.failed(
                 "\(error)\n\(remedy) the import, or give it up with \"kubectl delete "
                     + "volumeattachment \(key.name)\"")
         }

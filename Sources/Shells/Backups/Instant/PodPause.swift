@@ -4,7 +4,6 @@ import ContainerRuntime
 import Glibc
 import HostSystem
 import Kubelet
-import ReplicatedStorage
 
 /// Freezes the cgroups of Pods. A child process does it, and thaws them when the limit has passed
 /// or its input closes, so the pause ends also if the daemon dies or hangs. Everything here blocks.
@@ -36,13 +35,16 @@ struct PodPause {
     /// - Parameter body: gets a function that throws once the limit has passed.
     func run(_ body: (_ checkTime: () throws -> Void) throws -> Void) throws -> Span {
         let freezers: [CgroupFolders.Freezer] = Self.freezers(of: options.pods)
-        guard let first = freezers.first else { throw StorageError("its Pods have no freezer") }
+        guard let first = freezers.first else {
+            throw BackupError.failed("its Pods have no freezer")
+        }
         let probesEnd: Instant = .now + Self.probeWaitMax
         gate.close(until: probesEnd + options.pauseMax + .seconds(1))
         defer { gate.open() }
         while gate.isProbing(options.probeTargets) {
             guard Instant.now < probesEnd else {
-                throw StorageError("a probe or lifecycle hook of its Pods did not end in 10 s")
+                throw BackupError.failed(
+                    "a probe or lifecycle hook of its Pods did not end in 10 s")
             }
             usleep(5_000)
         }
@@ -69,7 +71,7 @@ struct PodPause {
             ).start(standard: [ends[0], null.descriptor, null.descriptor], inNewSession: true)
             func checkTime() throws {
                 guard Instant.now - start >= options.pauseMax else { return }
-                throw StorageError("its Pods' pause was too short; raise restic.pauseSeconds")
+                throw BackupError.failed("its Pods' pause was too short; raise restic.pauseSeconds")
             }
             while !freezers.allSatisfy({ $0.isFrozen || access($0.file, F_OK) != 0 }) {
                 try checkTime()

@@ -5,7 +5,6 @@ import Dispatch
 import Glibc
 import HostSystem
 import NIOConcurrencyHelpers
-import ReplicatedStorage
 
 /// One attempt to back up a local volume as it was at one instant. It blocks.
 ///
@@ -70,7 +69,7 @@ struct VolumeInstant: Sendable {
     {
         guard !options.pods.isEmpty else { return nil }
         guard options.pauseMax > .zero else {
-            throw StorageError("the pause of its Pods is turned off")
+            throw BackupError.failed("the pause of its Pods is turned off")
         }
         let root: Directory = try Directory(path: volume)
         let since: Int64 = min(options.since ?? .max, window.start)
@@ -80,7 +79,7 @@ struct VolumeInstant: Sendable {
         func checkSpace() throws {
             try tick()
             guard spareBytes <= 0 else { return }
-            throw StorageError("its disk has no room for copies of the files that change")
+            throw BackupError.failed("its disk has no room for copies of the files that change")
         }
         var view: VolumeView = try VolumeView(in: staging, survey, since: since, window)
         // As a mount of its own, it can be dropped with all that is mounted in it.

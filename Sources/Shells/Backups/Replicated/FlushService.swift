@@ -5,7 +5,6 @@ import ClusterSetup
 import HostSystem
 import NIOConcurrencyHelpers
 import NodeConfiguration
-import ReplicatedStorage
 
 /// A server's end of ``VolumeFlush``. It freezes nothing, and its post hooks need no other node.
 package actor FlushService {
@@ -85,12 +84,14 @@ package actor FlushService {
                 !containers.isDisjoint(with: $0.hooks.map(\.containerID))
             }) {
                 guard Instant.now < deadline else {
-                    throw StorageError("another backup or export is running the Pod's hooks")
+                    throw BackupError.failed("another backup or export is running the Pod's hooks")
                 }
                 try await Task.sleep(for: .milliseconds(100))
             }
             try link.requireOpen()
-            guard !isStopping else { throw StorageError("the daemon of its node is stopping") }
+            guard !isStopping else {
+                throw BackupError.failed("the daemon of its node is stopping")
+            }
             turns.append((link, hooks))
             try recordTurns()
         } catch {

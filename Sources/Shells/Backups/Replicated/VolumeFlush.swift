@@ -45,7 +45,7 @@ struct VolumeFlush {
         func check(_ gap: String?) throws {
             try supervisor(0, 0)
             guard let gap, !acceptsGap else { return }
-            throw StorageError(
+            throw BackupError.failed(
                 "the export could lack the latest writes: \(gap). Repeat it when that node is "
                     + "ready, or no longer has the volume")
         }

@@ -84,17 +84,17 @@ package actor BackupAgent {
         ) { read, written in
             try traffic.withLockedValue {
                 ($0.read, $0.written) = (read, written)
-                if $0.isCancelled { throw StorageError("it was cancelled") }
+                if $0.isCancelled { throw BackupError.failed("it was cancelled") }
             }
         }
         Task {
             let result: BackupResult
             do {
                 result = .success(try await runner.perform(action))
-            } catch let error as DamageError {
-                result = .success(.damage(error.description))
+            } catch BackupError.damage(let message) {
+                result = .success(.damage(message))
             } catch {
-                result = .failure(StorageError(error))
+                result = .failure(error as? BackupError ?? BackupError(StorageError(error)))
             }
             await refresh()
             running[ticket] = nil
@@ -122,7 +122,8 @@ package actor BackupAgent {
                 + "repository is damaged.",
             backups.map { labels, record in
                 let isGood: Bool =
-                    record.error.isEmpty && record.defect.isEmpty && !record.showsLoss
+                    record.failure == nil && record.history.defect == nil
+                    && !record.history.showsLoss
                 return (labels, isGood && ledger.damage == nil ? "0" : "1")
             })
     }

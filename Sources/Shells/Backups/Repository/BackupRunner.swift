@@ -121,7 +121,7 @@ struct BackupRunner: Sendable {
         async throws -> SavedBackup
     {
         guard try await !volume.isHalfFilled() else {
-            throw StorageError("an import or restore has not finished; repeat it")
+            throw BackupError.failed("an import or restore has not finished; repeat it")
         }
         // Without it, a cluster restore would take the volume for older than this backup.
         try await volume.setStamp(label.run)
@@ -158,12 +158,13 @@ extension ResticProcess {
     /// For the repository of the cluster's settings.
     init(_ settings: ResticSettings?, _ api: StorageAPI) async throws {
         guard let settings else {
-            throw StorageError("backups are off; set restic.repository (docs/guides/backup.md)")
+            throw BackupError.failed(
+                "backups are off; set restic.repository (docs/guides/backup.md)")
         }
-        if let problem = settings.problem { throw StorageError(problem) }
+        if let problem = settings.problem { throw BackupError.failed(problem) }
         let name: String = "the Secret kube-system/\(settings.secret.name)"
         guard let secret = try await api.get(settings.secret) else {
-            throw StorageError("\(name) does not exist; create it (docs/guides/backup.md)")
+            throw BackupError.failed("\(name) does not exist; create it (docs/guides/backup.md)")
         }
         try self.init(
             settings.repository, credentials: ResticCredentials.data(ofSecret: secret), in: name)

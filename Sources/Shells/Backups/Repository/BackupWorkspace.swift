@@ -6,7 +6,6 @@ import Foundation
 import HostSystem
 package import NodeConfiguration
 import Objects
-import ReplicatedStorage
 
 /// What a node's one run at a time uses of the machine: a cgroup, a mount point, restic's cache and
 /// a directory to restore or copy into.
@@ -41,7 +40,7 @@ package enum BackupWorkspace {
         { read, written in
             try other(read, written)
             guard FileSystemHealth.freeBytes(at: path) ?? .max < reserve else { return }
-            throw StorageError("the disk of \(path) is nearly full; free space on it")
+            throw BackupError.failed("the disk of \(path) is nearly full; free space on it")
         }
     }
 
@@ -93,7 +92,8 @@ package enum BackupWorkspace {
         guard mount(nil, mountPoint, nil, UInt(flags), nil) == 0, statvfs(mountPoint, &status) == 0,
             status.f_flag & noSymlinks.status != 0
         else {
-            throw StorageError("cannot mount a volume with nosymfollow, which needs Linux 5.10")
+            throw BackupError.failed(
+                "cannot mount a volume with nosymfollow, which needs Linux 5.10")
         }
         return try body(directory)
     }

@@ -17,7 +17,7 @@ struct OwnVolume: Sendable {
             .read()
         guard let volume, let path = volume.localPath,
             LocalProvisioner.isOwn(volume.json, in: known)
-        else { throw StorageError("its volume is not in this node's storage.localDirectory") }
+        else { throw BackupError.failed("its volume is not in this node's storage.localDirectory") }
         (self.path, self.configuration) = (path, configuration)
     }
 
@@ -53,7 +53,7 @@ struct OwnVolume: Sendable {
     /// Creates the staging directory. For a restore in place, it erases the volume.
     func prepare(for options: RestoreOptions) throws {
         guard access(path, F_OK) != 0 || BackupWorkspace.isOnOneDisk(path, identity.parent) else {
-            throw StorageError(
+            throw BackupError.failed(
                 "\(path) is a mount point; unmount it, or restore with --as and copy the files")
         }
         if options.method == .inPlace { try move(path, to: staging) }

@@ -4,26 +4,11 @@ import CoreFoundation
 import Glibc
 import HostSystem
 import JSON
-import ReplicatedStorage
 
 /// restic's commands that read a backup's data. They take no lock, so they write nothing, and work
 /// on a repository that is full or read-only. They block.
 extension ResticProcess {
     private static let skipPrefix: String = "ignoring error for /\(volumeName)/"
-
-    private func requireSuccess(of command: String, _ outcome: Outcome) throws {
-        guard outcome.exitCode != 0 else { return }
-        let signs: [String] = [
-            "ciphertext verification failed", "Unknown blob", "not found in repository",
-            "invalid data returned", "wrong data returned",
-        ]
-        let lostPack: Regex<Substring> = /Load\(<data\/.*(?:no such file|not exist|EOF|too short).*/
-        let line: String? =
-            complaint(in: outcome, with: signs)
-            ?? outcome.errors.prefix(10_000).firstMatch(of: lostPack).map { String($0.output) }
-        guard let line else { throw failure(command, outcome) }
-        throw DamageError(description: credentials.redacting(line))
-    }
 
     /// Writes the bytes that were saved under this name to a file or a device.
     func dump(_ name: String, of id: String, to path: String) throws {
@@ -46,9 +31,7 @@ extension ResticProcess {
         do {
             try requireSuccess(of: "restore", outcome)
             return nil
-        } catch is DamageError
-            where options.isPartial && outcome.errors.containsBytes("Fatal: There were")
-        {
+        } catch BackupError.damage where options.isPartial && outcome.has(.skippedFiles) {
             // restic has gone through all files, and named those that it could not write.
             return outcome.errors
         }
@@ -137,7 +120,7 @@ extension ResticProcess {
             return true
         }
         guard let lost = missing.first(where: { $0.value > 0 }) else { return }
-        throw StorageError(
+        throw BackupError.failed(
             "\(lost.value) files did not get their mode \(String(lost.key, radix: 8)); restore to "
                 + "a file system that keeps modes")
     }

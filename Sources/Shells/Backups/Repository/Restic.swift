@@ -6,25 +6,12 @@ import JSON
 import Objects
 import ReplicatedStorage
 
-/// The repository has responded, but with wrong or missing data.
-struct DamageError: Error, CustomStringConvertible {
-    let description: String
-}
-
 /// restic's commands, from version 0.14 on. They block.
 extension ResticProcess {
     /// The name of a PVC's directory or device in its backups.
     static let volumeName: String = "volume"
     static let clusterName: String = "cluster.snapshot"
     static let receiptName: String = "pvc.json"
-
-    func failure(_ command: String, _ outcome: Outcome) -> StorageError {
-        let lines: [Substring] = outcome.errors.splitBytes(separator: "\n")
-        // Retries come first, and advice or a stack trace last.
-        let fatal: Int = lines.lastIndex { $0.containsBytes("Fatal:") } ?? 0
-        let cause: String = lines.dropFirst(max(0, fatal - 1)).prefix(4).joined(separator: " ")
-        return StorageError("restic \(command): \(credentials.redacting(cause))")
-    }
 
     @discardableResult
     func require(_ words: [String], output: String? = nil) throws -> [UInt8] {
@@ -38,17 +25,10 @@ extension ResticProcess {
             .lexicographicallyPrecedes(version)
     }
 
-    /// The first of restic's complaints that has one of these texts.
-    func complaint(in outcome: Outcome, with texts: [String]) -> String? {
-        outcome.errors.splitBytes(separator: "\n")
-            .first { line in texts.contains { line.containsBytes($0) } }
-            .map { credentials.redacting(String($0)) }
-    }
-
     /// A directory is never created: its disk may only be missing.
     func open(mayCreate: Bool) throws -> [ResticLock] {
         if kind == .directory, access(location, F_OK) != 0 {
-            throw StorageError("this node has no directory \(location); create or mount it")
+            throw BackupError.failed("this node has no directory \(location); create or mount it")
         }
         return try lockIDs(mayCreate: mayCreate).sorted().map { id in
             // One that is gone or unreadable has no host, and becomes stale by its age.
@@ -60,7 +40,7 @@ extension ResticProcess {
     private func lockIDs(mayCreate: Bool = false) throws -> Set<String> {
         let outcome: Outcome = try run(["list", "locks", "--no-lock"])
         if outcome.exitCode != 0 {
-            guard mayCreate, outcome.errors.containsBytes("Is there a repository") else {
+            guard mayCreate, outcome.has(.noRepository) else {
                 throw failure("list", outcome)
             }
             try require(["init"])
@@ -80,12 +60,12 @@ extension ResticProcess {
             "snapshots", "--json", "--no-lock", "--tag", BackupLabel.marker, "--tag",
             BackupLabel.archiveMarker, "--tag", BackupReceipt.marker,
         ])
-        guard outcome.exitCode == 0, !outcome.errors.containsBytes("could not load snapshots"),
+        guard outcome.exitCode == 0, !outcome.has(.noListing),
             let json = try? JSON(parsing: outcome.output)
         else { throw failure("snapshots", outcome) }
         return RepositoryListing(
             json.array ?? [],
-            unreadable: complaint(in: outcome, with: ["load snapshot", "Ignoring \""]))
+            unreadable: line(with: .unreadableSnapshot, in: outcome))
     }
 
     /// restic exits with 0 also if it could not remove a file.
@@ -93,8 +73,8 @@ extension ResticProcess {
         for words in (ids.isEmpty ? [] : [["forget"] + ids]) + [["prune"]] {
             let outcome: Outcome = try run(words + ["--quiet"])
             guard outcome.exitCode == 0 else { throw failure(words[0], outcome) }
-            if let line = complaint(in: outcome, with: ["unable to remove"]) {
-                throw StorageError("restic \(words[0]): \(line)")
+            if let line = line(with: .notRemoved, in: outcome) {
+                throw BackupError.failed("restic \(words[0]): \(line)")
             }
         }
     }
@@ -109,8 +89,7 @@ extension ResticProcess {
             }
         let outcome: Outcome = try run(["check", "--quiet"] + options)
         guard outcome.exitCode != 0 else { return nil }
-        let verdicts: [String] = ["repository contains errors", "LoadIndex returned errors"]
-        guard complaint(in: outcome, with: verdicts) != nil else { throw failure("check", outcome) }
+        guard outcome.has(.failedCheck) else { throw failure("check", outcome) }
         return credentials.redacting(outcome.errors)
     }
 
@@ -136,7 +115,7 @@ extension ResticProcess {
         let saved: SavedBackup = try save(
             contentsOf: file.path, as: Self.receiptName, host: BackupReceipt.marker,
             tags: receipt.tags)
-        if let flaw = saved.flaw { throw StorageError(flaw) }
+        if let flaw = saved.flaw { throw BackupError.failed(flaw) }
     }
 
     /// The PVC's object; nil for a backup without a receipt.

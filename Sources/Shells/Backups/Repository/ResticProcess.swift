@@ -1,8 +1,8 @@
+import BackupPlan
 import Base
 import Glibc
 import HostSystem
 package import Objects
-import ReplicatedStorage
 
 /// Starts restic for one repository. Its credentials go by the environment and by files in memory.
 package struct ResticProcess: Sendable {
@@ -34,12 +34,12 @@ package struct ResticProcess: Sendable {
     /// - Parameter origin: where the credentials are from, for errors.
     package init(_ location: String, credentials: [String: [UInt8]], in origin: String) throws {
         guard let kind = ResticRepository(location) else {
-            throw StorageError("the repository \(ResticRepository.rule)")
+            throw BackupError.failed("the repository \(ResticRepository.rule)")
         }
         (self.location, self.kind) = (location, kind)
         self.credentials = try ResticCredentials(credentials, in: origin, for: kind)
         if let missing = Self.missingPackage(for: kind) {
-            throw StorageError("\(missing) is not installed; run \"apt install \(missing)\"")
+            throw BackupError.failed("\(missing) is not installed; run \"apt install \(missing)\"")
         }
     }
 
@@ -62,7 +62,7 @@ package struct ResticProcess: Sendable {
         defer { withExtendedLifetime(file) {} }
         let outcome: Outcome = try run(
             words, input, output, directory, password: "RESTIC_PASSWORD_FILE=\(file.path)")
-        guard outcome.exitCode != 0, outcome.errors.containsBytes("Fatal: wrong password"),
+        guard outcome.exitCode != 0, outcome.has(.wrongPassword),
             let altered = credentials.alteredPassword
         else { return outcome }
         return try run(words, input, output, directory, password: "RESTIC_PASSWORD=\(altered)")
@@ -100,7 +100,7 @@ package struct ResticProcess: Sendable {
         ).start(standard: standard.map(\.descriptor))
         let status: Int32 = try wait(for: process)
         guard status & 0x7F == 0 else {
-            throw StorageError(
+            throw BackupError.failed(
                 "restic was killed by signal \(status & 0x7F); if it lacks memory, raise "
                     + "restic.memoryMegabytes")
         }
@@ -112,7 +112,7 @@ package struct ResticProcess: Sendable {
             try File(opening: $0.path, O_RDONLY).read(countMax: Self.outputBytesMax)
         }
         guard texts.allSatisfy({ $0.count < Self.outputBytesMax }) else {
-            throw StorageError("restic has printed over 64 MiB")
+            throw BackupError.failed("restic has printed over 64 MiB")
         }
         return Outcome(
             exitCode: status >> 8, output: texts[0],

@@ -77,9 +77,10 @@ struct VolumeRestore: Sendable {
     private func confirm(_ options: RestoreOptions) async throws {
         let record: BackupRecord? = try await runner.api.ledger()?[.restore(target.claim.uid)]
         let claim: VolumeClaim? = try await runner.api.get(target.claim.key).map(VolumeClaim.init)
-        guard record?.runner == runner.configuration.name.text, record?.source == options.id,
+        guard record?.runner?.node == runner.configuration.name.text,
+            record?.restore.source?.id == options.id,
             claim?.restoreHold != nil
-        else { throw StorageError("the restore was cancelled") }
+        else { throw BackupError.failed("the restore was cancelled") }
     }
 
     private func guarded(_ unguarded: ResticProcess) throws -> ResticProcess {

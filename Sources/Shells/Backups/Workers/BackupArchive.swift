@@ -4,7 +4,6 @@ import CoreFoundation
 import Disk
 import Glibc
 package import HostSystem
-import ReplicatedStorage
 
 /// A worker's volume in the repository: a tar archive, and behind it what `restore --partial` needs
 /// to tell the sound files from the others. Everything here blocks.
@@ -62,7 +61,7 @@ package enum BackupArchive {
             try Directory(path: directory).walk { _, name, status in
                 // tar packs such a file, but cannot unpack it.
                 guard pathBytes + name.cString.count < PATH_MAX else {
-                    throw StorageError("the path of \(name) in the volume exceeds 4 KiB")
+                    throw BackupError.failed("the path of \(name) in the volume exceeds 4 KiB")
                 }
                 if status.kind == S_IFDIR { pathBytes += name.cString.count }
                 if status.kind == S_IFREG { total &+= Int64(status.st_size) }
@@ -89,9 +88,7 @@ package enum BackupArchive {
                 lost = try readSoundMembers(of: file, tar.supervisor, into: sink)
                 try sink(zeros)
             }
-        } catch let failure as Tar.Failure
-            where failure.exitCode == 2 && failure.errors.containsBytes("Cannot hard link")
-        {
+        } catch let failure as Tar.Failure where failure.lacksLinkTarget {
             lost += failure.errors.utf8
         }
         try ResticProcess.writeDamageList(lost, in: directory)
@@ -104,7 +101,7 @@ package enum BackupArchive {
         let end: Int = try file.size() - 4
         let count: Int = try file.read(from: max(0, end)).reduce(0) { $0 << 8 | Int($1) }
         let sums: Int = (count + gapBlocks) * blockBytes
-        let noIndex: StorageError = StorageError(
+        let noIndex: BackupError = .failed(
             "the backup's index is damaged too; \"restic dump ID \(name)\" gives a tar archive "
                 + "of the files before the damage")
         guard count > 0, sums + 4 * count < end else { throw noIndex }

@@ -4,7 +4,6 @@ import Glibc
 import HostSystem
 import JSON
 import NIOConcurrencyHelpers
-import ReplicatedStorage
 
 /// restic's commands for a ``BackupArchive``, which passes through no file. They block.
 extension ResticProcess {
@@ -14,7 +13,7 @@ extension ResticProcess {
     func isArchive(_ id: String) throws -> Bool {
         let entries: JSON = try JSON(parsing: require(["snapshots", "--json", "--no-lock", id]))
         guard let backup = RepositoryListing(entries.array ?? []).backups.first else {
-            throw StorageError(
+            throw BackupError.failed(
                 "the repository has no readable backup \(id); choose another with --at")
         }
         return backup.label.isArchive

@@ -2,7 +2,6 @@ import BackupPlan
 import Base
 import Glibc
 import HostSystem
-import ReplicatedStorage
 
 /// Runs GNU tar. It blocks.
 ///
@@ -20,9 +19,11 @@ package struct Tar: Sendable {
                 .contains { errors.containsBytes($0) }
         }
 
+        var lacksLinkTarget: Bool { exitCode == 2 && errors.containsBytes("Cannot hard link") }
+
         var description: String {
             // It repeats names from the archive.
-            StorageError(errors, from: "tar has exited with \(exitCode)").description
+            BackupError(errors, from: "tar has exited with \(exitCode)").description
         }
     }
 
@@ -117,7 +118,7 @@ package struct Tar: Sendable {
             count = bytes
             try supervisor(0, bytes)
             guard lseek(errors.descriptor, 0, SEEK_CUR) > Self.errorBytesMax else { return }
-            throw StorageError("tar has printed over 16 MiB of errors")
+            throw BackupError.failed("tar has printed over 16 MiB of errors")
         }
         var isCut: Bool = false
         do {
@@ -145,7 +146,7 @@ package struct Tar: Sendable {
             as: UTF8.self)
         // tar only warns if it cannot add the hole at a file's end.
         if status == 0, isWriting, text.containsBytes(": Cannot truncate: ") {
-            throw StorageError(text, from: "a sparse file does not fit; expand the PVC")
+            throw BackupError(text, from: "a sparse file does not fit; expand the PVC")
         }
         guard status != 0 || isCut else { return }
         throw Failure(

@@ -4,7 +4,6 @@ import Foundation
 import HostSystem
 import NIOConcurrencyHelpers
 import NIOCore
-import ReplicatedStorage
 
 /// The connection for one ``VolumeRequest`` or ``FlushRequest``: an HTTP upgrade, and then frames
 /// with a byte for their kind and three for their length. Both ends are Unix sockets, which the
@@ -40,15 +39,16 @@ package final class VolumeLink: @unchecked Sendable {
             let before: (at: Instant, count: Int64) = exchange(&last, with: (.now, count))
             guard self.patience.note(bytes: Int(count - before.count), after: last.at - before.at)
             else {
-                throw StorageError("\(peer) is silent or too slow; check its disk and its network")
+                throw BackupError.failed(
+                    "\(peer) is silent or too slow; check its disk and its network")
             }
         }
     }
 
     package func shutDown() { shutdown(channel.descriptor, Int32(SHUT_RDWR)) }
 
-    private var closed: StorageError { StorageError("the connection to \(peer) was closed") }
-    private var malformed: StorageError { StorageError("\(peer) has sent a malformed message") }
+    private var closed: BackupError { .failed("the connection to \(peer) was closed") }
+    private var malformed: BackupError { .failed("\(peer) has sent a malformed message") }
 
     func requireOpen() throws { if channel.isReady(for: POLLHUP) { throw closed } }
 
@@ -111,12 +111,12 @@ package final class VolumeLink: @unchecked Sendable {
         try writeHead("GET \(Self.path)?\(node) HTTP/1.1\r\nhost: podmesh")
         let head: [UInt8] = try readHead()
         guard !head.starts(with: "HTTP/1.1 404".utf8) else {
-            throw StorageError("its podmesh is too old for this; upgrade it", from: peer)
+            throw BackupError("its podmesh is too old for this; upgrade it", from: peer)
         }
         guard head.starts(with: "HTTP/1.1 101".utf8) else {
             let body: String = String(decoding: try channel.read(1_024), as: UTF8.self)
             let message: Substring? = body.firstMatch(of: /"message": ?"((?:[^"\\]|\\.)*)"/)?.1
-            throw StorageError(message.map(String.init) ?? body, from: peer)
+            throw BackupError(message.map(String.init) ?? body, from: peer)
         }
     }
 
@@ -130,7 +130,7 @@ package final class VolumeLink: @unchecked Sendable {
 
     private func send(_ kind: Kind, _ bytes: [UInt8]) throws {
         guard bytes.count <= Self.frameBytesMax else {
-            throw StorageError("a message for \(peer) exceeds 1 MiB")
+            throw BackupError.failed("a message for \(peer) exceeds 1 MiB")
         }
         try sending.withLock {
             try write(
@@ -163,7 +163,7 @@ package final class VolumeLink: @unchecked Sendable {
         else { throw malformed }
         let bytes: [UInt8] = try read(length)
         guard kind == .failure else { return (kind, bytes) }
-        throw StorageError(String(decoding: bytes, as: UTF8.self), from: peer)
+        throw BackupError(String(decoding: bytes, as: UTF8.self), from: peer)
     }
 
     func send(message: some Encodable) throws {
@@ -195,7 +195,7 @@ package final class VolumeLink: @unchecked Sendable {
             // So a flood of small frames ends as soon as one of full frames would.
             total += Int64(max(bytes.count, ByteChannel.blockBytes))
             guard total <= bytesMax else {
-                throw StorageError(
+                throw BackupError.failed(
                     "\(peer) has sent over \(StoredBackup.text(ofSize: bytesMax)); if the volume "
                         + "is that large, annotate its PVC with \(BackupClaim.limitAnnotation)=SIZE"
                 )

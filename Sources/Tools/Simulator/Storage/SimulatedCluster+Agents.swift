@@ -58,7 +58,7 @@ extension SimulatedCluster {
             guard !isRequested, let ledger = view.objects.ledger, ledger[.cluster] != nil
             else { return problem == nil }
             var changes: [(BackupSubject, BackupRecord?)] = ledger.sorted.map { ($0, $1) }
-            for index in changes.indices { changes[index].1?.flags.insert(.requested) }
+            for index in changes.indices { changes[index].1?.isRequested = true }
             agents.send(APICall(ledger.write(changes)), on: leader, ()) {
                 if case .success = $1 { isRequested = true }
             }
@@ -83,7 +83,9 @@ extension SimulatedCluster {
         let sound: [String] = RepositoryListing(agents.snapshots).backups.filter(\.isSound)
             .map(\.shortID)
         for (subject, record) in ledger.sorted {
-            if subject.isBackup, record.lastSuccess != nil, !sound.contains(record.snapshot) {
+            if subject.isBackup, record.lastSuccess != nil,
+                !sound.contains(record.history.lastID ?? "")
+            {
                 world.fail("the last backup of \(record.title) is not in the repository")
             }
             switch view.objects.claim(of: subject)?.place {
@@ -92,8 +94,8 @@ extension SimulatedCluster {
             default: break
             }
             // Clocks may still differ by years.
-            let hasFailed: Bool = !record.error.isEmpty && !record.error.containsBytes("overdue")
-            if record.isRunning || record.flags.contains(.requested) || hasFailed {
+            let hasFailed: Bool = record.failure != nil && record.failure != .overdue
+            if record.isRunning || record.isRequested || hasFailed {
                 return "backups do not finish: \(record)"
             }
         }

@@ -184,7 +184,10 @@ final class VirtualAgents {
         }
         var response: BackupResponse = .done
         switch action {
-        case .write(let write): return send(APICall(write), on: machine, .done, finish)
+        case .write(let write):
+            return send(APICall(write), on: machine, response) {
+                finish($0, $1.mapError { BackupError($0) })
+            }
         case .save(_, let label, _):
             response = .saved(SavedBackup(id: save(label.title, label.tags), size: 1))
         case .confirm(_, let receipt): _ = save("receipt", receipt.tags)

@@ -50,7 +50,7 @@ package enum BackupSubject: Sendable, Hashable, Comparable {
 /// The state of the cluster's backups: the ConfigMap `podmesh-backup` in `kube-system`. Nodes and
 /// commands take turns by writing it on the condition that it has not changed.
 package struct BackupLedger: Sendable, Equatable {
-    /// Keys beside the records, which nodes of version 0.16 leave alone.
+    /// The keys beside the records.
     package enum Note: String, Sendable {
         case series, ancestors, sharedSeries, lastOwn, rehearsal
         case damage, verifiedPart, verifiedAt
@@ -83,7 +83,7 @@ package struct BackupLedger: Sendable, Equatable {
         version = UInt64(metadata.resourceVersion) ?? 0
         for (key, text) in configMap["data"].stringMap {
             if let subject = BackupSubject(key: key) {
-                records[subject] = BackupRecord(text)
+                records[subject] = BackupRecord(text, of: subject)
             } else if let note = Note(rawValue: key) {
                 notes[note] = text
             } else if key.hasBytePrefix(Self.discardPrefix) {
@@ -100,7 +100,7 @@ package struct BackupLedger: Sendable, Equatable {
     }
 
     /// With those that are under way, which restic may have saved with files missing.
-    var unusable: Set<String> { discarded.union(records.values.map(\.run)) }
+    var unusable: Set<String> { discarded.union(records.values.compactMap { $0.runner?.run }) }
 
     /// Whether that repository has been opened, so that it must not be created again.
     package func hasOpened(_ repository: String) -> Bool {
