@@ -147,7 +147,7 @@ let shells: [Target] = [
     library("HostFacts", uses: ["HostSystem", "Kubelet"]),
     library("OutboundHTTP", uses: ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Objects"]),
     library("YAML", uses: ["JSON", "Yams"]),
-    library("NodeConfiguration", uses: ["OutboundHTTP", "Raft", "YAML", "Yams"]),
+    library("NodeConfiguration", uses: ["HostSystem", "OutboundHTTP", "Raft", "YAML", "Yams"]),
     library("Disk", uses: ["Gossip", "HostSystem", "Raft", "Store"]),
     library(
         "ContainerRuntime",
@@ -156,7 +156,7 @@ let shells: [Target] = [
             "SwiftProtobuf",
         ], exclude: ["Protocol"]),
     library("PKI", uses: ["APIServer", "Crypto", "Disk", "Identity", "NIOSSL", "X509"]),
-    library("NodeMetrics", uses: ["APIServer", "HostFacts"]),
+    library("NodeMetrics", uses: ["APIServer", "HostFacts", "Raft"]),
     library(
         "HTTP",
         uses: [
@@ -189,7 +189,7 @@ let shells: [Target] = [
     tests("HTTP", uses: ["DaemonProcess", "NIOEmbedded", "TestSupport"]),
     tests("HostNetwork", uses: ["HostNetwork"]),
     tests("ClusterSetup", uses: ["ClusterSetup", "TestSupport"]),
-    tests("Backups", uses: ["Backups", "TestSupport"]),
+    tests("Backups", uses: ["Backups", "Daemon", "TestSupport"]),
     tests("DaemonProcess", uses: ["DaemonProcess", "TestSupport"]),
     tests("NodeSetup", uses: ["NodeSetup"]),
     tests("Dashboard", uses: ["Dashboard"]),

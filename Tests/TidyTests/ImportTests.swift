@@ -140,6 +140,23 @@ import Testing
         }
     }
 
+    /// SwiftPM lets a target import any module that happens to be built before it.
+    @Test func `a target imports only targets that it depends on`() throws {
+        let package = try #require(Repository.file("Package.swift"))
+        var reached: [String: Set<String>] = [:]
+        for target in package.text.matches(of: /library\(\s*"(\w+)",\s*uses: \[([^\]]*)\]/) {
+            let direct = target.2.matches(of: /"(\w+)"/).map { String($0.1) }
+            reached[String(target.1)] = Set(direct + direct.flatMap { reached[$0] ?? [] })
+        }
+        for file in Repository.sources {
+            guard let known = reached[file.room] else { continue }
+            let modules = file.lines.prefix(40).compactMap(Self.module)
+            for module in modules where reached[module] != nil {
+                #expect(known.contains(module), "\(file.path): \(module)")
+            }
+        }
+    }
+
     @Test(
         "an import is found whatever stands before it",
         arguments: [

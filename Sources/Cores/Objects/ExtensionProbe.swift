@@ -9,6 +9,13 @@ package struct ExtensionProbe: Sendable, Equatable {
     /// The namespace that is to be emptied.
     package var emptied: String?
 
+    package init(
+        name: String, served: RemoteGroupVersion, addresses: [ExtensionServer.Address],
+        emptied: String? = nil
+    ) {
+        (self.name, self.served, self.addresses, self.emptied) = (name, served, addresses, emptied)
+    }
+
     /// What answers of its own say does not make the question another one.
     package static func == (left: ExtensionProbe, right: ExtensionProbe) -> Bool {
         left.name == right.name && left.addresses == right.addresses

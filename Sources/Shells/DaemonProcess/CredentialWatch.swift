@@ -5,6 +5,7 @@ import Disk
 import Foundation
 import Gossip
 import HostSystem
+import Identity
 import Logging
 import NIOCore
 import NIOHTTP1

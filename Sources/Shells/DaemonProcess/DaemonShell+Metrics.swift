@@ -6,6 +6,7 @@ import Gossip
 import HTTP
 import HostNetwork
 import HostSystem
+import Identity
 import NIOConcurrencyHelpers
 import NIOHTTP1
 import NodeMetrics

@@ -3,6 +3,7 @@ import Base
 import Control
 import Daemon
 import HostSystem
+import Identity
 import JSON
 import Kubelet
 import Logging

@@ -3,6 +3,7 @@ import Daemon
 import Disk
 import Foundation
 import Gossip
+import Identity
 import JSON
 import PKI
 

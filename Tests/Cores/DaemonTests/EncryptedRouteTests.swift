@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Daemon
 import Objects
+import PodRoutes
 import Testing
 
 @Suite struct EncryptedRouteTests {

@@ -13,6 +13,7 @@ import Raft
 import Services
 import Store
 import Testing
+import Wire
 
 /// A cluster of one machine, whose disk answers when the test lets it.
 struct OneMachine {

@@ -11,6 +11,7 @@ import Raft
 import Store
 import StoreViews
 import Testing
+import Wire
 
 /// A server, and the test in the part of its worker `edge`.
 @Suite struct WorkerFeedTests {

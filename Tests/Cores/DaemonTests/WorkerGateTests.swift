@@ -1,6 +1,7 @@
 import APIServer
 import Base
 import Daemon
+import Identity
 import Objects
 import Testing
 

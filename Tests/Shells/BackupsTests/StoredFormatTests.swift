@@ -3,6 +3,7 @@ import Backups
 import Base
 import ClusterSetup
 import ContainerRuntime
+import Daemon
 import Disk
 import Foundation
 import Gossip

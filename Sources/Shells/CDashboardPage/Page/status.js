@@ -122,12 +122,6 @@ function accessNotices(cluster) {
     hidden && notice("Forbidden.", `Your user may not read ${hidden}.`),
     failure?.code === 403 &&
       notice("No Pods.", `${failure.message}. Name one that you may view with --namespace.`),
-    cluster.gossip.failure?.code === 404 &&
-      notice(
-        "Older node.",
-        "This server does not report gossip state, Raft roles or round-trip times. " +
-          "Upgrade it to see them.",
-      ),
   ];
 }
 

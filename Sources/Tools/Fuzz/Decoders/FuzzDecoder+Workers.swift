@@ -5,6 +5,7 @@ import JSON
 import Kubelet
 import Objects
 import Raft
+import Wire
 
 extension FuzzDecoder {
     static let workerMessage: FuzzDecoder = FuzzDecoder(

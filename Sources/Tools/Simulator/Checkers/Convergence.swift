@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Gossip
+import Identity
 import JSON
 import Kubelet
 import Objects

@@ -2,8 +2,10 @@ import APIServer
 import Base
 import Daemon
 import Gossip
+import Identity
 import Kubelet
 import Objects
+import PodRoutes
 import Raft
 import Services
 import Store

@@ -3,11 +3,13 @@ import Base
 import Control
 import Daemon
 import Gossip
+import Identity
 import Kubelet
 import Objects
 import Raft
 import Services
 import Store
+import Wire
 
 /// Words for what a daemon is given and what it wants; `docs/internals/testing.md` has the legend.
 enum TraceText {

@@ -1,5 +1,6 @@
 package import Base
 import Daemon
+import Wire
 
 /// How the network between the machines behaves.
 package struct NetworkKnobs: Sendable {

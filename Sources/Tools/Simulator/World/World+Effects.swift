@@ -1,3 +1,4 @@
+import APIResources
 import APIServer
 import Base
 import Control

@@ -32,8 +32,6 @@ class Handler(BaseHTTPRequestHandler):
         resource = url.path.split("/")[-1]
         if not self.server.is_up:
             self.close_connection = True
-        elif resource == "gossip" and self.server.view is None:
-            self.respond(404, {"message": "the server could not find the requested resource"})
         elif resource == "gossip" or "watch=true" in url.query:
             self.watch(resource, "sendInitialEvents" in url.query)
         else:
@@ -68,7 +66,7 @@ class MockAPI(ThreadingHTTPServer):
         self.events = {}
         self.watchers = []
         self.usage = []
-        # The gossip view; None for a node of version 0.13.
+        # The gossip view, which the test sets first.
         self.view = None
         subprocess.run(SELF_SIGN, shell=True, cwd=directory, check=True, capture_output=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

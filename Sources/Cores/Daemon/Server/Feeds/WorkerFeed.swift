@@ -1,4 +1,5 @@
 import Base
+import Identity
 import JSON
 import Kubelet
 import Objects
