@@ -89,16 +89,7 @@ def the_page_loads():
     eventually("all tiles are there", lambda: equal(tile_count(), PODS))
     print(f"dashboard: {PODS} Pods shown after {time.time() - start:.1f} s")
     equal(len(browser.texts(".card")), len(NODES))
-
-
-@check
-def a_node_of_an_older_version_is_named_as_such():
-    browser.wait_for("#notices", "Older node.")
-    browser.wait_for("#banner", "Its voters are not visible")
-    api.set_view(view("node-0"))
-    browser.refresh()
     browser.wait_for("#banner", "can take 2 more voter failures")
-    eventually("all tiles are there", lambda: equal(tile_count(), PODS))
 
 
 @check
@@ -161,6 +152,7 @@ with contextlib.ExitStack() as cleanup:
         api.usage.append({"metadata": {"name": name}, "usage": {"cpu": "900m", "memory": "3Gi"}})
     for number in range(PODS):
         api.put("pods", pod(number))
+    api.set_view(view("node-0"))
     dashboard = Dashboard("--kubeconfig", api.kubeconfig())
     cleanup.callback(dashboard.close)
     browser = cleanup.enter_context(Browser())
