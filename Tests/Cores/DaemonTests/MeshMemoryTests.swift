@@ -10,7 +10,7 @@ import Testing
         var machine = try OneMachine { $0.gossip.failedRetention = .seconds(60) }
         let peer = try #require(MachineName("machine-2"))
         let address = PeerAddress(ip: "192.0.2.2", port: 7946)
-        let record = GossipMember(name: peer, address: address, incarnation: 1)
+        let record = GossipMember(name: peer, address: address, incarnation: 1, tags: ["r": "1"])
         let message = GossipDatagram(.gossip, rumors: [.member(record)])
         machine.give(
             .datagram(from: peer, address: address, payload: GossipCodec.encode(message)))

@@ -34,7 +34,9 @@ enum EmbeddedResourceRules {
                 metadata[name] = "any"
             }
             // These are no names, but names may begin with them.
-            if [".", ".."].contains(metadata.text("generateName")) { metadata["generateName"] = "" }
+            if [".", ".."].contains(metadata.text("generateName")) {
+                metadata["generateName"] = ""
+            }
             anyKind.validateMetadata(metadata, &v)
         }
         return v.errors
