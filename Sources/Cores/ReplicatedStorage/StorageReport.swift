@@ -39,9 +39,7 @@ package struct StorageReport: Sendable, Equatable {
         _ objects: StorageObjects = StorageObjects(), expected: Set<String> = []
     ) {
         capacityBytes = cluster.capacityBytes
-        let allocated: Int64? = (state?.pool?.allocations(objects))
-            .map(SharedVolumes.footprint(of:))
-        freeBytes = max(0, capacityBytes - (allocated ?? capacityBytes))
+        freeBytes = state?.pool.map { cluster.freeBytes(beside: $0.allocations(objects)) } ?? 0
         problems = state.map { Self.problems(of: cluster, $0) } ?? [MemberPlanner.noQuorum]
         problems += cluster.members.compactMap(\.diskProblem) + cluster.restartProblems
         problems += cluster.overrun.sorted().map(OverrunGuard.problem)

@@ -76,7 +76,10 @@ import Testing
         case .write(.delete(let key, _, _, _)): return "detach \(node(key))"
         case .killHolders(let inodes, let image, _): return "kill \(inodes) of \(image)"
         case .write(.patch(let key, let patch, _)):
-            if let overrun = patch["data"]?["overrun"] { return overrun == .null ? "lift" : "stop" }
+            if let overrun = patch["data"]?["overrun"] {
+                guard overrun == .null else { return "stop" }
+                return patch["data"]?["excess"] == .null ? "lift" : "count"
+            }
             return patch["metadata"]?["annotations"]?["podmesh.io/deleted-files"]?.string.map {
                 "ask \(node(key)): \($0)"
             }
@@ -111,9 +114,29 @@ import Testing
         #expect(!actions { [file($0 / 3, 150 + 20 * $0)] }.contains("detach n2"))
     }
 
-    @Test mutating func `a volume far beyond its size takes no data while space is short`() {
-        namedMiB = 17_000
+    private mutating func report(freeMiB: Int64) {
+        let json: JSON = ["health": "healthy", "freeBytes": .integer(freeMiB << 20)]
+        view.report = StorageReport(configMap: ["data": ["report": .string(json.text)]])
+    }
+
+    @Test mutating func `a volume takes no space beyond its size that others were promised`() {
+        report(freeMiB: 1_000)
+        for (named, expected) in [(160, []), (800, ["count"]), (1_000, ["stop"])] {
+            namedMiB = Int64(named)
+            #expect(actions { _ in [] } == expected)
+        }
+        // What is counted already has left the free space.
+        (namedMiB, view.cluster!.excess) = (800, ["cephfs-a": 704 << 20])
+        report(freeMiB: 0)
         #expect(actions { _ in [] } == [])
+        namedMiB = 90
+        #expect(actions { _ in [] } == ["lift"])
+    }
+
+    @Test mutating func `a volume far beyond its size takes no data while space is short`() {
+        namedMiB = 1_700
+        report(freeMiB: 8_000)
+        #expect(actions { _ in [] } == ["count"])
         usedMiB = 9_500
         #expect(actions { _ in [] } == ["stop"])
         view.cluster?.overrun = ["cephfs-a"]

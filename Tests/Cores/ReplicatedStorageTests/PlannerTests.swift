@@ -132,6 +132,22 @@ extension PoolContents {
         #expect(plan(["cephfs-b": 5 << 30]).contains("grow cephfs-b"))
     }
 
+    @Test mutating func `what a shared volume holds beyond its size is promised to no other`() {
+        var cluster = StorageCluster.of(3)
+        (cluster.isSharing, cluster.excess) = (true, ["cephfs-b": 4 << 30])
+        func plan(_ images: [String: Int64]) -> [String] {
+            words(VolumePlanner.tasks(objects, cluster, .of(images), on: "n0"))
+        }
+        claim("a", "3Gi")
+        #expect(plan(["cephfs-b": 1 << 30]) == ["ProvisioningFailed"])
+        // The volume has been deleted, so its record goes.
+        #expect(plan(["cephfs-c": 1 << 30]) == ["create pvc-a", "write", "patch"])
+        objects.claims = []
+        objects.volumes[0].json["spec"]?["csi"]?["volumeHandle"] = "cephfs-b"
+        claim("bound", "5Gi", mode: "ReadWriteMany")
+        #expect(plan(["cephfs-b": 1 << 30]).contains("grow cephfs-b"))
+    }
+
     @Test mutating func `a lost image is reported, and replaced only for an import`() {
         claim("bound", "1Gi")
         objects.attachments = [attachment(on: "n0", client: "pod")]

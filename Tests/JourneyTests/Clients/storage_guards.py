@@ -94,6 +94,8 @@ def sparse_files_do_not_fill_the_storage():
         for name in $(seq 40); do dd if=/dev/zero of=$name bs=1M count=90 conv=notrunc; done"""
     run_pod("sparse", SECOND, "sparse", fill)
     says("holds far more than its size")
+    report = json.loads(on(FIRST, "podmesh storage status --output json"))
+    equal(report["freeBytes"], 0)
     write = "exec sparse -- sh -c 'echo text >/data/a/b/c/1 || echo denied'"
     soon("it is mounted without the right to write", lambda: kubectl(write) == "denied\n")
     nothing_was_harmed()

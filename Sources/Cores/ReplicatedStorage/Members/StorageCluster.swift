@@ -13,6 +13,9 @@ package struct StorageCluster: Sendable, Equatable {
     package static let membersMax: Int = 9
     package static let memberBytesMin: Int64 = 2 << 30
 
+    /// Keeps sums from overflowing, and is more than any storage holds.
+    static let excessBytesMax: Int64 = 1 << 50
+
     package let fsid: String
     /// The OSDs and metadata servers get it too. Each of them could forge any other.
     package var monitorKey: String
@@ -27,6 +30,9 @@ package struct StorageCluster: Sendable, Equatable {
     package var restarting: String = ""
     /// The shared volumes that take no data; see ``OverrunGuard``.
     package var overrun: Set<String> = []
+    /// The bytes by which shared volumes have outgrown their sizes, by image. Only the API's copy
+    /// of the Secret has them.
+    package var excess: [String: Int64] = [:]
     /// The node that creates the first monitor.
     package let founder: String
     /// By name.
@@ -63,6 +69,8 @@ package struct StorageCluster: Sendable, Equatable {
         servers = data["servers"].flatMap { try? JSON(parsing: $0) }.stringMap
         restarting = word("restarting") ?? ""
         overrun = Set((word("overrun") ?? "").splitBytes(separator: ",").map(String.init))
+        excess = data["excess"].flatMap { try? JSON(parsing: $0) }.stringMap
+            .compactMapValues { Int64($0).map { max(0, min(Self.excessBytesMax, $0)) } }
         for (key, bytes) in data where key.hasBytePrefix("member.") {
             guard let member = (try? JSON(parsing: bytes)).flatMap({ StorageMember($0) }) else {
                 continue
@@ -123,7 +131,8 @@ package struct StorageCluster: Sendable, Equatable {
     }
 
     func write(isSharing: Bool) -> ObjectWrite {
-        write(fields: isSharing ? ["sharing": "true"] : ["sharing": "", "overrun": ""])
+        write(
+            fields: isSharing ? ["sharing": "true"] : ["sharing": "", "overrun": "", "excess": ""])
     }
 
     package func write(keysOf other: StorageCluster) -> ObjectWrite {
@@ -132,8 +141,13 @@ package struct StorageCluster: Sendable, Equatable {
 
     func write(restarting node: String) -> ObjectWrite { write(fields: ["restarting": node]) }
 
-    func write(overrun images: Set<String>) -> ObjectWrite {
-        write(fields: ["overrun": images.sorted().joined(separator: ",")])
+    func write(overrun images: Set<String>, excess: [String: Int64]) -> ObjectWrite {
+        var sizes: JSON = [:]
+        for (image, bytes) in excess.sorted(by: <) { sizes[image] = .string("\(bytes)") }
+        return write(fields: [
+            "overrun": images.sorted().joined(separator: ","),
+            "excess": excess.isEmpty ? "" : sizes.text,
+        ])
     }
 
     /// Stores and removes members.
@@ -192,6 +206,19 @@ package struct StorageCluster: Sendable, Equatable {
         let usable: Int64 = max(0, (members.map(\.bytes).min() ?? 0) - (1 << 30)) / 5 * 4
         // With few placement groups, an OSD may get half again its even share of three copies.
         return max(usable, usable / 9 * 2 * Int64(min(members.count, Self.membersMax) - 1))
+    }
+
+    /// What no volume has been promised, or has taken beyond its size.
+    ///
+    /// - Parameter growing: the image that asks for more, which may absorb its own excess.
+    func freeBytes(beside allocations: [String: Int64], growing: String? = nil) -> Int64 {
+        let taken: [String: Int64] = excess.filter {
+            allocations[$0.key] != nil && $0.key != growing
+        }
+        return max(
+            0,
+            capacityBytes - SharedVolumes.footprint(of: allocations)
+                - SharedVolumes.footprint(of: taken))
     }
 
     /// The node that acts for the cluster. It is not the Raft leader, which may lack Ceph. While

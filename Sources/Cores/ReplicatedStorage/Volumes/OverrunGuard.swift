@@ -7,13 +7,16 @@ import Objects
 /// CephFS's quota misses two things. It does not count a file that is deleted but still open: the
 /// nodes are asked to kill the processes that hold it, and one that goes on writing is detached.
 /// And it is checked late, and only when a file grows, so that sparse files of any total length can
-/// be made and then filled: such a volume is mounted anew, without the right to write data.
+/// be made and then filled. What such a volume holds beyond its size is promised to no other. If
+/// that much is not free, the volume is mounted anew, without the right to write data.
 ///
 /// It acts on the node of the active metadata server, whose figures no Pod can hide a file from.
 struct OverrunGuard: Sendable {
     private static let period: Span = .seconds(1)
     /// The metadata server is asked only when the OSD has grown by this much.
     private static let growthBytesMin: Int64 = 16 << 20
+    /// An excess is rounded up to this, so that the Secret is seldom written.
+    private static let excessStepBytes: Int64 = 16 << 20
     /// Until then, a file that was just deleted may be counted twice.
     private static let countingDelay: Span = .seconds(15)
     /// How long a node has for the kill.
@@ -59,7 +62,8 @@ struct OverrunGuard: Sendable {
         let isWatching: Bool =
             !overSince.isEmpty || !cluster.overrun.isEmpty
             || view.objects.attachments.contains {
-                AttachmentPlanner.user(of: $0)?.isOverrun == true
+                guard let user = AttachmentPlanner.user(of: $0) else { return false }
+                return user.isOverrun || cluster.excess[user.directory ?? ""] != nil
             }
         due = now + Self.period
         return StorageTask(
@@ -84,6 +88,9 @@ struct OverrunGuard: Sendable {
         guard shared != nil else { return [] }
         var tasks: [StorageTask] = []
         var overrun: Set<String> = []
+        // The metadata server forgets a volume that is not mounted, but its data stays.
+        var excess: [String: Int64] = cluster.excess
+        var freeBytes: Int64 = view.report?.freeBytes ?? 0
         for (image, volume) in volumes.sorted(by: { $0.key < $1.key }) {
             let attachments: [VolumeAttachment] = view.objects.attachments.filter {
                 !$0.isBeingDeleted && !AttachmentPlanner.clients(of: $0).isEmpty
@@ -94,9 +101,14 @@ struct OverrunGuard: Sendable {
             let isOverrun: Bool = cluster.overrun.contains(image)
             // Ordinary writes end up a little beyond the quota, too.
             let margin: Int64 = isOverrun ? 0 : max(volume.sizeBytes / 4, 64 << 20)
-            if isOverrun || isNearlyFull, volume.namedBytes > volume.sizeBytes + margin {
+            let beyond: Int64 = volume.namedBytes - volume.sizeBytes
+            excess[image] = beyond > margin ? Self.rounded(beyond) : nil
+            let growth: Int64 = SharedVolumes.footprint(
+                of: image, bytes: (excess[image] ?? 0) - (cluster.excess[image] ?? 0))
+            if beyond > margin, isOverrun || isNearlyFull || growth > freeBytes {
                 overrun.insert(image)
             }
+            freeBytes = max(0, freeBytes - max(0, growth))
             for attachment in attachments
             where AttachmentPlanner.user(of: attachment)?.isOverrun ?? false != isOverrun {
                 let reason: String =
@@ -106,10 +118,15 @@ struct OverrunGuard: Sendable {
             tasks += stopHolders(
                 in: image, volume, attachments, isNearlyFull: isNearlyFull, at: now)
         }
-        if overrun != cluster.overrun {
-            tasks.append(StorageTask(.overrun(""), [.write(cluster.write(overrun: overrun))]))
+        if overrun != cluster.overrun || excess != cluster.excess {
+            let write: ObjectWrite = cluster.write(overrun: overrun, excess: excess)
+            tasks.append(StorageTask(.overrun(""), [.write(write)]))
         }
         return tasks
+    }
+
+    private static func rounded(_ bytes: Int64) -> Int64 {
+        min(StorageCluster.excessBytesMax, (bytes / excessStepBytes + 1) * excessStepBytes)
     }
 
     private mutating func stopHolders(

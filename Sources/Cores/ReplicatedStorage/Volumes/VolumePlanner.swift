@@ -50,6 +50,11 @@ package struct VolumePlanner {
             SharedVolumes.task(
                 isWanted: hasShared || planner.newShared != nil, cluster,
                 or: planner.newShared?.warning("ProvisioningFailed")))
+        let excess: [String: Int64] = cluster.excess.filter { planner.allocations[$0.key] != nil }
+        if let gone = cluster.excess.keys.filter({ excess[$0] == nil }).min() {
+            let write: ObjectWrite = cluster.write(overrun: cluster.overrun, excess: excess)
+            tasks.append(StorageTask(.image(gone), [.write(write)]))
+        }
         let lost: [StorageTask] = objects.claims(missingFrom: pool, expected: expected).map {
             StorageTask($0.warning("VolumeDataLost", $0.lossProblem))
         }
@@ -60,7 +65,7 @@ package struct VolumePlanner {
     private mutating func allocate(_ image: String, bytes: Int64) -> String? {
         let growth: Int64 = bytes - (allocations[image] ?? 0)
         let more: Int64 = SharedVolumes.footprint(of: image, bytes: growth)
-        let free: Int64 = max(0, cluster.capacityBytes - SharedVolumes.footprint(of: allocations))
+        let free: Int64 = cluster.freeBytes(beside: allocations, growing: image)
         guard more <= free else {
             let overhead: String = more > growth ? " (ReadWriteMany takes 25% extra)" : ""
             return "it needs \(sizeText(more)) of replicated storage\(overhead), and "
