@@ -93,7 +93,7 @@ package struct BackupReport: Sendable {
         guard !ledger.isRehearsal else {
             return add(
                 "this cluster is a rehearsal, and makes no backups",
-                "when you are done, run \"podmesh reset --delete-volumes\"")
+                "when you are done, run \"podmesh reset --delete-volumes --force\"")
         }
         if let error = ledger[.repository]?.failure {
             add("cannot open the repository: \(error)", Self.again)

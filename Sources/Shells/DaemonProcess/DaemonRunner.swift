@@ -43,9 +43,7 @@ package struct DaemonRunner: Sendable {
 
     package func run() async throws(ShellError) {
         let logger = makeLogger()
-        for field in configuration.retiredFields {
-            logger.warning("\(field) is retired and ignored; remove it from the configuration")
-        }
+        for warning in configuration.retiredWarnings { logger.warning("\(warning)") }
         FileLimit.raise()
         HeapTrimmer.start()
         ProcessPriority.raise(niceness: configuration.niceness, logger)

@@ -34,6 +34,9 @@ package struct MachineConfiguration: Sendable, Equatable {
     package var niceness = -10
     /// The fields of the file that no longer have an effect.
     package var retiredFields: [String] = []
+    package var retiredWarnings: [String] {
+        retiredFields.map { "\($0) is retired and ignored; remove it from the configuration" }
+    }
 
     package struct API: Sendable, Equatable {
         /// The HTTPS port of the Kubernetes API.

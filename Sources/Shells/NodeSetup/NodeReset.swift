@@ -41,7 +41,12 @@ package struct NodeReset: Sendable {
         if !isCopy, storage.isMember(configuration.name.text) {
             do {
                 try await storage.disable(configuration.name.text, isForced: false)
-            } catch  where isForced {
+            } catch {
+                guard isForced else {
+                    throw ShellError(
+                        .other, "reset this node",
+                        underlying: "\(error)\nTo give up its copies of the volumes, add --force.")
+                }
                 say("\(error)")
             }
         }

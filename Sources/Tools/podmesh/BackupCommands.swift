@@ -206,8 +206,8 @@ struct BackupCommand: AsyncParsableCommand {
         @Option(
             parsing: .upToNextOption,
             help: ArgumentHelp(
-                "With --namespace: restore only these objects. Grants, such as RoleBindings, "
-                    + "return to a namespace that exists only if they are named.",
+                "With --namespace: restore only these objects, separated by spaces. Grants, such "
+                    + "as RoleBindings, return to a namespace that exists only if they are named.",
                 valueName: "kind/name"))
         var only: [String] = []
 

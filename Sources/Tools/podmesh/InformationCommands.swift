@@ -32,6 +32,7 @@ struct ValidateCommand: ParsableCommand {
             _ = try Registries(contentsOf: Registries.path)
             _ = try ContainerdOverrides(contentsOf: ContainerdOverrides.path)
         }
+        for warning in node.retiredWarnings { remark("warning: \(warning)\n") }
         print("\(machine.path) is valid")
     }
 }
