@@ -96,7 +96,7 @@ def rehearse(scene, address, balanced):
     on_spare(fetch(Machine(SPARE).record()["address"]), "mailbox")
     on_spare("kubectl logs deployment/ledger", "started")
     shell(f"podmesh backup allow {address}", fails=True, says="no rehearsal")
-    shell("podmesh reset --yes --delete-volumes", SPARE)
+    shell("podmesh reset --yes --delete-volumes --force", SPARE)
     expect("rehearsal" not in shell("nft list tables", SPARE))
 
 
