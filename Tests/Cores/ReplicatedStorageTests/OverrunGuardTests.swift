@@ -126,7 +126,8 @@ import Testing
             #expect(actions { _ in [] } == expected)
         }
         // What is counted already has left the free space.
-        (namedMiB, view.cluster!.excess) = (800, ["cephfs-a": 704 << 20])
+        namedMiB = 800
+        view.cluster?.excess = ["cephfs-a": 704 << 20]
         report(freeMiB: 0)
         #expect(actions { _ in [] } == [])
         namedMiB = 90
@@ -140,6 +141,7 @@ import Testing
         usedMiB = 9_500
         #expect(actions { _ in [] } == ["stop"])
         view.cluster?.overrun = ["cephfs-a"]
+        view.cluster?.excess = ["cephfs-a": 1_616 << 20]
         #expect(actions { _ in [] } == ["detach n1", "detach n2"])
         #expect(
             view.cluster?.user(ofShared: "cephfs-a").capabilities["osd"]?.hasPrefix("allow r ")
@@ -148,6 +150,7 @@ import Testing
         #expect(actions { _ in [] }.contains("lift"))
         // Its mount gets the right back although the storage no longer grows.
         view.cluster?.overrun = []
+        view.cluster?.excess = [:]
         usedMiB = 0
         view.objects.attachments[1].metadata.json["annotations"] = [
             "podmesh.io/ceph-clients": "n2", "podmesh.io/ceph-user": "client.cephfs-a.0.overrun",
