@@ -7,7 +7,7 @@ import Testing
         "Base", "JSON", "Patterns", "Objects", "Expressions", "Gossip", "Raft", "Store",
         "APISchema", "APITypes", "APIResources", "APIServer", "Control", "Kubelet",
         "AddOns", "Services", "Daemon", "Simulator", "LogCompression", "ReplicatedStorage",
-        "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire",
+        "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire", "Leases", "Liveness",
     ]
 
     private struct Ban: Sendable {

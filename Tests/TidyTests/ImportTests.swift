@@ -9,7 +9,7 @@ import Testing
         objects + [
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
-            "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire",
+            "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire", "Leases", "Liveness",
         ]
 
     private static let shells = [
@@ -57,14 +57,17 @@ import Testing
         "APIServer": api + ["APIResources"],
         "Control": objects,
         "AddOns": objects + ["Store", "APIResources", "Control"],
-        "Kubelet": objects,
+        "Kubelet": objects + ["Leases"],
         "StoreViews": objects + ["Store"],
         "ReplicatedStorage": objects + ["Store", "StoreViews"],
         "BackupPlan": objects + ["Store", "StoreViews", "ReplicatedStorage"],
         "Services": ["Base", "Gossip"],
         "PodRoutes": objects,
         "Identity": objects + ["Gossip", "Store"],
-        "Wire": ["Base", "Raft", "Store"],
+        "Wire": ["Base", "Raft"],
+        "Leases": ["Base"],
+        // Nothing here may read a document: see decision 63.
+        "Liveness": ["Base", "Gossip", "Raft", "Wire", "Leases"],
         "Daemon": cores,
         "Simulator": cores + ["Daemon"],
     ]

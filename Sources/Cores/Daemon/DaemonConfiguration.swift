@@ -3,6 +3,7 @@ package import Base
 package import Control
 package import Gossip
 package import Kubelet
+package import Liveness
 import Objects
 package import Raft
 package import Services
@@ -41,10 +42,16 @@ package struct DaemonConfiguration: Sendable {
     package var neighbours: IPv4Network?
     package var limits = DaemonLimits()
 
-    var fencedRaft: RaftConfiguration {
-        var log: RaftConfiguration = raft
-        log.fencingLease = kubelet.fencing.end(after: .zero, toleration: .zero) - .zero
-        return log
+    /// - Parameter wallTime: of the daemon's start.
+    func liveness(at wallTime: WallTime) -> LivenessConfiguration {
+        var fenced: RaftConfiguration = raft
+        fenced.fencingLease = kubelet.fencing.end(after: .zero, toleration: .zero) - .zero
+        let local: GossipMember = GossipMember(
+            name: name, address: PeerAddress(ip: address, port: meshPort),
+            incarnation: UInt64(max(0, wallTime.seconds)), certificate: certificate,
+            tags: MeshTags(self).tags)
+        return LivenessConfiguration(
+            local: local, gossip: gossip, raft: fenced, limits: limits.liveness)
     }
 
     package init(
@@ -127,8 +134,6 @@ package struct DaemonLimits: Sendable, Equatable {
     package var standbyObjectsMin: Int = 4_096
     /// Rows of the assignment table that a new leader compares with the Store in one step.
     package var rowReviewMax: Int = 4_096
-    /// Members from which on the log is compressed. Among three, that costs more than it saves.
-    package var compressionMembersMin: Int = 4
     /// Pods that new policies are told of in one step.
     package var policyLoadMax = 256
     /// Requests that a worker may send at once, and then each second; further ones get 429.
@@ -146,6 +151,7 @@ package struct DaemonLimits: Sendable, Equatable {
     package var recallDelay: Span? = .seconds(30)
     /// Turns of the loop between sibling cores in one step; more means a loop without end.
     package var turnsMax = 10_000
+    package var liveness: LivenessLimits = LivenessLimits()
 
     package init() {}
 }

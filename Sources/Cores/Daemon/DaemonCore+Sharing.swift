@@ -11,7 +11,7 @@ extension DaemonCore {
     package mutating func preload(
         _ table: AssignmentTable, serving served: [AssignmentEntry], at now: Instant
     ) {
-        role.node.gossip.preload(table)
+        role.node.assignments = table
         for row in served { role.node.services.update(row, pause: .zero, at: now) }
         _ = role.node.services.wake(at: now)
     }

@@ -2,11 +2,12 @@ package import APIServer
 package import Base
 package import Gossip
 package import Identity
+package import Liveness
 package import Raft
 package import Store
 package import StoreViews
 
-/// One node's cores behind one `step`: a ``NodeCore`` in its ``NodeRole``.
+/// One node's state core, a ``NodeCore`` in its ``NodeRole``: all but its ``LivenessCore``.
 ///
 /// The cores do not know each other. What one of them wants of a sibling comes out as an effect
 /// here and goes in there as an input, in a loop that ends when no effect is left; what the world
@@ -15,21 +16,27 @@ package import StoreViews
 package struct DaemonCore: Sendable {
     var role: any NodeRole
 
+    /// Makes both cores of a node.
+    ///
     /// - Parameter saved: a worker's, in place of the Store.
-    package init(
+    package static func make(
         configuration: DaemonConfiguration, restored: RaftRestoredState, store: StoreCore,
         saved: SavedView = SavedView(), random: Random, now: Instant, wallTime: WallTime
-    ) {
+    ) -> (state: DaemonCore, liveness: LivenessCore) {
         var (random, configuration): (Random, DaemonConfiguration) = (random, configuration)
-        let forks: [Random] = (0..<6).map { _ in Random(seed: random.next()) }
+        let liveness: LivenessCore = LivenessCore(
+            configuration.liveness(at: wallTime), restored: configuration.isWorker ? nil : restored,
+            random: &random, now: now)
+        let forks: [Random] = (0..<4).map { _ in Random(seed: random.next()) }
         configuration.api.hasPartialStore = configuration.isWorker
         let node: NodeCore = NodeCore(
-            configuration, configuration.isWorker ? saved.store : store,
-            forks: [forks[0], forks[2], forks[4], forks[5]], now: now, wallTime: wallTime)
-        role =
-            configuration.isWorker
-            ? WorkerCore(node, saved, random: &random, now: now)
-            : ServerCore(node, restored, forks: [forks[1], forks[3]], now: now)
+            configuration, configuration.isWorker ? saved.store : store, liveness.gossip.view,
+            forks: forks, now: now, wallTime: wallTime)
+        guard let raft = liveness.raft?.status else {
+            return (DaemonCore(role: WorkerCore(node, saved, random: forks[3])), liveness)
+        }
+        let server: ServerCore = ServerCore(node, restored, raft, random: forks[3], now: now)
+        return (DaemonCore(role: server), liveness)
     }
 
     /// It copies the node, which takes microseconds.
@@ -38,7 +45,7 @@ package struct DaemonCore: Sendable {
     }
 
     package var store: StoreCore { role.store }
-    package var gossip: GossipCore { role.node.gossip }
+    package var gossip: GossipView { role.node.gossip }
     package var view: RequestView { role.view }
     /// When the shell must send `.wake`.
     package var deadline: Instant? { role.deadline }
@@ -50,9 +57,6 @@ package struct DaemonCore: Sendable {
 
     /// Nil on a worker.
     package var server: ServerCore? { role as? ServerCore }
-    package var raftCore: RaftCore? { role.raftCore }
-    /// When this worker's lease was last renewed.
-    package var workerContact: Instant? { (role as? WorkerCore)?.lease.contact }
     package var feedServer: MachineName? { (role as? WorkerCore)?.upstream }
 
     package func user(of credential: Credential, at wall: WallTime) -> UserInfo? {

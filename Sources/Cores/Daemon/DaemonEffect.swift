@@ -5,6 +5,7 @@ package import Control
 package import Gossip
 package import Identity
 package import Kubelet
+package import Liveness
 package import Objects
 package import PodRoutes
 package import Raft
@@ -15,11 +16,11 @@ package import Wire
 /// What the shell must do for one machine, in order. What is large and rare stands in a box, as in
 /// ``DaemonInput``.
 package enum DaemonEffect: Sendable {
+    /// Post it in the ``LivenessMailbox``.
+    case liveness(LivenessRequest)
+
     // The mesh.
-    case sendDatagram(to: MachineName, address: PeerAddress, payload: [UInt8])
-    /// A message of the mesh's exchange, over the link to that machine.
-    case sendState(to: MachineName, address: PeerAddress, payload: [UInt8])
-    /// A member appeared or changed: teach its certificate to the sealer, remember it on disk.
+    /// A member appeared or changed: remember it on disk.
     case memberChanged(GossipMember)
     /// A member was dead for so long that nothing of it is kept any more.
     case memberForgotten(MachineName)
@@ -49,20 +50,13 @@ package enum DaemonEffect: Sendable {
     /// Replace the saved view, encrypted and durably, or else remove it; answer `.viewSaved`.
     indirect case saveView(SavedView)
 
-    // The log.
-    /// `compresses` is set for an append in a large Raft group.
-    case sendRaft(to: MachineName, address: PeerAddress, RaftMessage, compresses: Bool)
-    case persist(RaftPersist)
-    /// Encode the Store and save it as the newest snapshot; answer `.snapshotSaved` or
-    /// `.snapshotFailed`.
+    // Snapshots.
+    /// Encode the Store and save it as the newest snapshot. Give the liveness core
+    /// `RaftInput.snapshotSaved` or `.snapshotFailed`.
     indirect case saveSnapshot(RaftSnapshotMetadata, StoreCore)
-    /// Put a piece of the leader's snapshot into a file at the side, a new one at offset 0; answer
-    /// `.snapshotWritten` or `.snapshotRefused`.
-    case writeSnapshot(Ticket, RaftSnapshotMetadata, offset: UInt64, bytes: [UInt8])
     /// Check the file at the side, read the Store from it, and make it the newest snapshot; answer
     /// `.snapshotInstalled` or `.snapshotRefused`.
     case installSnapshot(RaftSnapshotMetadata)
-    case readSnapshot(Ticket, RaftSnapshotMetadata, offset: UInt64, countMax: Int)
 
     // Clients.
     case respond(Ticket, APIResponse)
@@ -107,11 +101,6 @@ package enum DaemonEffect: Sendable {
     case runtime(Ticket, RuntimeRequest)
     /// No Pod runs on this machine any more, as `.kubelet(.shutdown)` wished.
     case podsEnded
-    /// From now on end the processes of exactly these Pods when their instant has come, by a
-    /// process that outlives the daemon. Effects that follow may start what is to be guarded.
-    case guardPods([GuardedPod])
-    /// See ``KubeletEffect/guardMounts(_:)``.
-    case guardMounts([GuardedMount])
     /// Log that the node has reached no quorum, and starts Pods by what its disk says.
     case recalled
     /// Log that the Pod was stopped because its lease ended.

@@ -5,10 +5,10 @@ package import Control
 package import Gossip
 package import Identity
 package import Kubelet
+package import Liveness
 package import Raft
 package import Services
 package import Store
-package import Wire
 
 /// What happened to one machine. Its size is that of its largest case that is not `indirect`, and
 /// inputs are moved often, so a whole Store lies elsewhere.
@@ -17,14 +17,8 @@ package enum DaemonInput: Sendable {
     case wake
     /// The calendar clock; the shell gives it before other inputs.
     case wallTime(WallTime)
-    /// A datagram of the mesh, opened; `from` is whom its seal proves.
-    case datagram(from: MachineName, address: PeerAddress, payload: [UInt8])
-    /// A message of the mesh's exchange from the machine that its certificate names.
-    case state(from: MachineName, payload: [UInt8])
-    /// The same from a node whose certificate is a worker's; without an address over a link.
-    case workerGossip(from: MachineName, address: PeerAddress?, payload: [UInt8])
-    /// A frame of ``FeedCodec`` from the node and role that its certificate names.
-    case feed(from: MachineName, isWorker: Bool, frame: [UInt8])
+    /// What the ``LivenessMailbox`` held.
+    case liveness(LivenessNews)
     /// The answer to `.signForWorker`, with what the worker's record is to say of certificates.
     indirect case signedForWorker(WorkerCall, WorkerResult, MachineRecord.Certified?)
     /// The result of `.probeWorker`.
@@ -36,20 +30,10 @@ package enum DaemonInput: Sendable {
     case start(seeds: [GossipSeed])
     /// Further nodes to join the mesh through.
     case seeds([GossipSeed])
-    /// A message of the log from the machine that its certificate names.
-    case raft(from: MachineName, RaftMessage)
-    case persisted(RaftPersistence)
-    /// The log's disk refused a write.
-    case persistFailed
-    case snapshotSaved(RaftSnapshotMetadata)
-    case snapshotFailed(RaftSnapshotMetadata)
-    case snapshotWritten(Ticket)
     /// The leader's snapshot is durable, and this is what it holds.
     indirect case snapshotInstalled(RaftSnapshotMetadata, StoreCore)
-    /// A piece could not be written, or the whole could not be read.
+    /// It could not be read.
     case snapshotRefused(RaftSnapshotMetadata)
-    case snapshotRead(Ticket, bytes: [UInt8], isLast: Bool)
-    case snapshotUnavailable(Ticket)
     /// A client's request; answered by `.respond` or another of the effects for clients.
     indirect case request(Ticket, APIRequest)
     /// A client's write that was evaluated with a ``RequestView`` of this machine. Its
@@ -90,7 +74,8 @@ package enum DaemonInput: Sendable {
     /// Whether what follows from it may wait for the other inputs that arrived with it.
     var mayGather: Bool {
         switch self {
-        case .raft, .persisted, .request, .evaluated, .barrier, .call, .feed: true
+        case .liveness(.surveyed), .liveness(.shunned), .liveness(.leases): false
+        case .liveness, .request, .evaluated, .barrier, .call: true
         default: false
         }
     }

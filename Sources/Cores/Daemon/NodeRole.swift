@@ -2,8 +2,9 @@ import Base
 import Gossip
 import JSON
 import Kubelet
+import Leases
+import Liveness
 import Objects
-import Raft
 import Store
 import StoreViews
 
@@ -11,7 +12,6 @@ import StoreViews
 /// ``WorkerCore`` from a server. What differs has no default, so both roles must decide it.
 protocol NodeRole: Sendable {
     var node: NodeCore { get set }
-    var raftCore: RaftCore? { get }
 
     // The shell reads these in every turn. Through `node`, each read would copy all of it.
     var deadline: Instant? { get }
@@ -24,13 +24,15 @@ protocol NodeRole: Sendable {
     /// An input that ``take(_:at:into:)`` does not handle for both roles.
     mutating func receive(
         _ input: DaemonInput, at now: Instant, into out: inout Outbox<DaemonEffect>)
+    /// News that ``hear(_:at:into:)`` does not handle for both roles.
+    mutating func receive(
+        _ news: LivenessNews, at now: Instant, into out: inout Outbox<DaemonEffect>)
     mutating func step(_ input: DaemonInput, at now: Instant, into out: inout Outbox<DaemonEffect>)
     mutating func answer(
         _ inputs: [DaemonInput], at now: Instant, into out: inout Outbox<DaemonEffect>)
     mutating func settle(at now: Instant, into out: inout Outbox<DaemonEffect>)
     func checkInvariants()
     var queueSizes: [(name: String, size: Int, bound: Int)] { get }
-    mutating func glance() -> RaftGlance?
 
     // MARK: State
 
@@ -91,12 +93,7 @@ extension NodeRole {
     mutating func take(_ input: DaemonInput, at now: Instant, into out: inout Outbox<DaemonEffect>)
     {
         switch input {
-        case .datagram(let from, let address, let payload):
-            node.stepGossip(.datagram(from: from, address: address, payload: payload), at: now)
-        case .state(let from, let payload):
-            node.stepGossip(.reliable(from: from, payload: payload), at: now)
-        case .workerGossip(let from, let address, let payload):
-            node.stepGossip(.fromWorker(from, address: address, payload: payload), at: now)
+        case .liveness(let news): hear(news, at: now, into: &out)
         case .barrier(let ticket): onBarrier(ticket, at: now)
         case .identity(let ticket, let request):
             accept(.identity(ticket, request), at: now, into: &out)
@@ -119,16 +116,31 @@ extension NodeRole {
             if let delay = node.configuration.limits.recallDelay {
                 node.recall.schedule(at: now + delay)
             }
-            node.stepGossip(.join(seeds: peers), at: now)
+            node.stepGossip(.join(seeds: peers))
             node.services.beginWaiting(until: now + node.configuration.limits.servicesSilenceMax)
             // Only then does the kubelet hear of its Pods: the stored state may be long outdated.
             synchronize(at: now)
-        case .seeds(let peers): node.stepGossip(.join(seeds: peers), at: now)
+        case .seeds(let peers): node.stepGossip(.join(seeds: peers))
         case .leave:
             guard !exchange(&node.isLeaving, with: true) else { return }
             if node.isRemoved { node.isDeparting = true }
             receive(input, at: now, into: &out)
         default: receive(input, at: now, into: &out)
+        }
+    }
+
+    private mutating func hear(
+        _ news: LivenessNews, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        switch news {
+        case .members(let view): node.onMembers(view, at: now)
+        case .gossip(let effect): node.gossipEffects.append(effect)
+        case .contact(let instant, let tenure): node.news.append(.contact(instant, tenure: tenure))
+        case .leases(let report):
+            node.contact = report.contact
+            node.stepKubelet(.leases(report), at: now)
+        case .ping: break
+        default: receive(news, at: now, into: &out)
         }
     }
 

@@ -30,6 +30,10 @@ package struct AssignmentTable: Sendable {
     private var buckets: [Int: Bucket] = [:]
     /// When a tombstone was first swept; absent until then.
     private var tombstones: [AssignmentKey: Instant?] = [:]
+    /// The keys that got a tombstone since the last sweep, and before each earlier one, so that a
+    /// sweep visits only those that begin or end their time.
+    private var unswept: [AssignmentKey] = []
+    private var sweeps: [(time: Instant, keys: [AssignmentKey])] = []
     /// One digest for each bucket of keys, over live entries only: the exclusive or of the
     /// hashes of key and revision. See ``GossipCore`` on the exchange that compares them.
     package private(set) var digests = [UInt64](
@@ -99,6 +103,12 @@ package struct AssignmentTable: Sendable {
     @discardableResult
     package mutating func merge(_ entry: AssignmentEntry) -> Bool {
         guard verdict(on: entry) == .newer else { return false }
+        put(entry)
+        return true
+    }
+
+    /// Takes the entry whatever its verdict is: for a copy that follows another table's changes.
+    package mutating func put(_ entry: AssignmentEntry) {
         let bucket = Self.bucket(of: entry.key)
         let present: AssignmentEntry? = buckets[bucket, default: Bucket()].entries
             .updateValue(entry, forKey: entry.key)
@@ -110,24 +120,24 @@ package struct AssignmentTable: Sendable {
         toggleDigest(of: entry)
         if entry.isTombstone {
             tombstones[entry.key] = .some(nil)
+            unswept.append(entry.key)
         } else {
             tombstones[entry.key] = nil
         }
-        return true
     }
 
     /// Starts the time of tombstones that are new since the last sweep and forgets those
     /// whose time is over.
     package mutating func sweep(at now: Instant) {
-        for key in Array(tombstones.keys) {
-            guard let sweptAt = tombstones[key] ?? nil else {
-                tombstones[key] = .some(now)
-                continue
+        for key in unswept where tombstones[key] != nil { tombstones[key] = .some(now) }
+        if !unswept.isEmpty { sweeps.append((now, exchange(&unswept, with: []))) }
+        while let oldest = sweeps.first, now - oldest.time >= GossipLimits.tombstoneLifetime {
+            sweeps.removeFirst()
+            for key in oldest.keys where tombstones[key] == oldest.time {
+                tombstones[key] = nil
+                buckets[Self.bucket(of: key)]?.entries[key] = nil
+                count -= 1
             }
-            guard now - sweptAt >= GossipLimits.tombstoneLifetime else { continue }
-            tombstones[key] = nil
-            buckets[Self.bucket(of: key)]?.entries[key] = nil
-            count -= 1
         }
     }
 

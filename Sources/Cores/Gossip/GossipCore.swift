@@ -131,9 +131,7 @@ package struct GossipCore: Sendable {
     }
 
     /// All records including this machine's own, sorted by name.
-    package var sortedMembers: [GossipMember] {
-        (members.sorted + [local]).sorted { $0.name < $1.name }
-    }
+    package var sortedMembers: [GossipMember] { view.sortedMembers }
 
     /// What this machine learned of the member by talking to it; nil for strangers, for this
     /// machine, and for a member that it has not heard itself.

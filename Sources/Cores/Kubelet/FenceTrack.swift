@@ -1,26 +1,23 @@
 import Base
+import Leases
 import Objects
 
-/// Until when the fenced Pods of this machine may run (``Fencing``).
-///
-/// A lease counts only as far as the guard has confirmed it, so that the kubelet never starts what
-/// the guard does not know, or ends.
+/// Which Pods of this machine are fenced (``Fencing``), and whether they may run. ``LeaseKeeper``
+/// takes the orders, keeps the deadlines, and reports what the guard has.
 struct FenceTrack: Sendable {
     private struct Fence: Equatable {
         var toleration: Span
         var cgroup: String
-        /// Nil before the first contact of this run.
-        var end: Instant?
     }
 
     private let fencing: Fencing
     private var fences: [String: Fence] = [:]
-    /// The ends that the guard has confirmed.
-    private var guarded: [String: Instant] = [:]
-    private var guardProblem: String?
-    var watchdogProblem: String?
-    /// The contact from which the ends are counted.
+    private(set) var report: LeaseReport = LeaseReport()
+    /// The last contact that the kubelet has heard of, in order with the log.
     private var contact: Instant?
+    private var tenure: UInt64 = 0
+    /// Grows whenever a report must show that the guard has the orders.
+    private var version: UInt64 = 0
     /// The guard does not know all of this. At first it may have orders of an earlier daemon.
     private var isStale = true
     /// The watchdog does not know all of this.
@@ -28,17 +25,11 @@ struct FenceTrack: Sendable {
     var watchdog: WatchdogTrack = WatchdogTrack()
     /// What is added to every lease because this daemon is about to restart.
     private var grace = Span.zero
-    /// The guard's orders for the Pods of an earlier daemon, until this one has adopted them.
-    var inherited: [GuardedPod] = []
     /// Pods of which the leader waits to hear that they are fenced (``Mobility/pending``).
     private(set) var unconfirmed: Set<String> = []
     /// Running Pods that become ``unconfirmed`` with the next good lease.
     private var postponed: [String: Fence] = [:]
-    /// From when to when a Pod last had no lease, for those that have one again.
-    private var lapses: [String: ClosedRange<Instant>] = [:]
 
-    /// The guard is told when contact has won this part of a lease.
-    private static let renewalsPerLease: Int64 = 16
     /// How long the runtime may take to report the containers that the guard has killed.
     private static let lapseMemory = Span.minutes(1)
 
@@ -48,21 +39,14 @@ struct FenceTrack: Sendable {
 
     /// A Pod came, or is another than before.
     mutating func note(_ pod: Pod, cgroup: String?) {
-        let fence = pod.fencedAfter.map { toleration in
-            Fence(
-                toleration: toleration, cgroup: cgroup ?? "",
-                end: contact.map { fencing.end(after: $0, toleration: toleration + grace) })
-        }
+        let fence = pod.fencedAfter.map { Fence(toleration: $0, cgroup: cgroup ?? "") }
         unconfirmed.remove(pod.uid)
         postponed[pod.uid] = nil
         isWatchdogStale = true
-        if pod.mobility == .pending {
-            unconfirmed.insert(pod.uid)
-            isStale = true
-        }
-        guard fences[pod.uid] != fence else { return }
+        if pod.mobility == .pending { unconfirmed.insert(pod.uid) }
+        guard fences[pod.uid] != fence || pod.mobility == .pending else { return }
         fences[pod.uid] = fence
-        isStale = true
+        invalidate()
     }
 
     /// A Pod that this daemon knows has changed. When the only voter returns, a node can hear that
@@ -80,41 +64,38 @@ struct FenceTrack: Sendable {
 
     mutating func forget(_ uid: String) {
         postponed[uid] = nil
-        lapses[uid] = nil
         isWatchdogStale = true
         unconfirmed.remove(uid)
-        if fences.removeValue(forKey: uid) != nil { isStale = true }
+        if fences.removeValue(forKey: uid) != nil { invalidate() }
     }
+
+    // MARK: Reports
+
+    /// Returns whether the report says more than that the node has had another contact.
+    mutating func take(_ new: LeaseReport) -> Bool {
+        report.contact = new.contact
+        return exchange(&report, with: new) != new
+    }
+
+    /// Whether the guard goes by the present orders.
+    var isGuarded: Bool { report.pods.version == version && report.pods.problem == nil }
 
     func lease(of uid: String, at now: Instant) -> PodLease {
         guard fences[uid] != nil else { return .held(until: .distantFuture) }
-        guard let end = end(of: uid) else { return .awaited }
-        guard end > now else { return .lost }
-        let isGuarded: Bool = guarded[uid] != nil && (guardProblem ?? watchdogProblem) == nil
-        return isGuarded || end == .distantFuture ? .held(until: end) : .awaited
+        guard report.pods.version != nil, let lease = report.pods.leases[uid] else {
+            return .awaited
+        }
+        guard !lease.isOver else { return .lost }
+        let isGuarded: Bool = lease.end > now && (report.pods.problem ?? watchdogProblem) == nil
+        return isGuarded || lease.end == .distantFuture ? .held(until: lease.end) : .awaited
     }
 
-    private func end(of uid: String) -> Instant? {
-        fences[uid]?.end.map { min($0, guarded[uid] ?? .distantFuture) }
-    }
+    private var watchdogProblem: String? { report.watchdogProblem }
 
     /// Nil also where nothing needs the guard.
     var problem: String? {
-        let isNeeded: Bool = !guarded.isEmpty || (hasFences && contact != .distantFuture)
-        return watchdogProblem ?? (isNeeded ? guardProblem : nil)
-    }
-
-    mutating func onGuarded(_ result: GuardResult, at now: Instant) {
-        guardProblem = result.problem
-        guard let orders = result.orders else { return }
-        noteLapses(at: now)
-        for order in inherited where order.end <= now { lapses[order.uid] = order.end...now }
-        inherited = []
-        guarded = Dictionary(orders.map { ($0.uid, $0.end) }, uniquingKeysWith: min)
-    }
-
-    private mutating func noteLapses(at now: Instant) {
-        for uid in fences.keys { lapses[uid] = lapse(of: uid, at: now) }
+        let isNeeded: Bool = report.pods.leases.values.contains { $0.end < .distantFuture }
+        return watchdogProblem ?? (isNeeded ? report.pods.problem : nil)
     }
 
     /// Sorted. A lease that only got longer is not among them.
@@ -122,103 +103,99 @@ struct FenceTrack: Sendable {
         fences.keys.filter { uid in
             switch (before.lease(of: uid, at: now), lease(of: uid, at: now)) {
             case (.held(let old), .held(let new)): new < old
-            case (let old, let new): old != new || before.end(of: uid) == nil
+            case (let old, let new): old != new
             }
         }.sorted()
     }
 
     /// The Pod's current or recent time without a lease, in which the guard may have killed it.
     func lapse(of uid: String, at now: Instant) -> ClosedRange<Instant>? {
-        for case let at? in [inherited.first { $0.uid == uid }?.end, end(of: uid)] where at <= now {
-            return at...now
-        }
-        return lapses[uid].flatMap { now - $0.upperBound < Self.lapseMemory ? $0 : nil }
+        guard let lease = report.pods.leases[uid] else { return nil }
+        if lease.isOver { return min(lease.end, now)...now }
+        return lease.lapse.flatMap { now - $0.upperBound < Self.lapseMemory ? $0 : nil }
     }
+
+    // MARK: Contact
 
     var hasFences: Bool { !fences.isEmpty }
 
     /// Whether the node's lease would end if this daemon stopped now, and has not ended yet.
-    func mayExtend(at now: Instant) -> Bool {
+    func mayExtend(at now: Instant) -> Bool { isEnding(after: report.contact, at: now) }
+
+    /// The same by the contacts that the kubelet has heard of.
+    func hasHeardLately(at now: Instant) -> Bool { isEnding(after: contact, at: now) }
+
+    private func isEnding(after contact: Instant?, at now: Instant) -> Bool {
         guard let contact, contact < .distantFuture else { return false }
         return now < fencing.end(after: contact, toleration: .zero)
     }
 
     /// Adds ``Fencing/restartGrace`` to every lease. The leader must know of it already.
     mutating func extend(at now: Instant) {
-        guard mayExtend(at: now), let contact else { return }
+        guard mayExtend(at: now) else { return }
         grace = Fencing.restartGrace
-        renew(from: contact, at: now)
+        invalidate()
     }
 
-    /// Asks for ``takeNews()`` to report although no lease has changed.
-    mutating func invalidate() { (isStale, isWatchdogStale) = (true, true) }
-
-    func end(of uid: String, after now: Instant) -> Instant? {
-        end(of: uid).flatMap { $0 > now ? $0 : nil }
-    }
-
-    /// Whether fenced Pods gain by this contact, or lose: the only voter's is endless until another
-    /// one votes.
-    mutating func isRenewal(_ new: Instant) -> Bool {
-        if let contact, new >= contact, new - contact < fencing.lease / Self.renewalsPerLease {
-            return false
-        }
-        guard fences.isEmpty, postponed.isEmpty, inherited.isEmpty, !fencing.hasWatchdog else {
-            return true
-        }
-        contact = new
-        return false
-    }
-
-    mutating func renew(from new: Instant, at now: Instant) {
-        noteLapses(at: now)
-        contact = new
-        for (uid, fence) in postponed where hasGoodLease(at: now) {
-            (fences[uid], postponed[uid]) = (fence, nil)
-            unconfirmed.insert(uid)
-        }
-        fences = fences.mapValues { fence in
-            var fence = fence
-            fence.end = fencing.end(after: new, toleration: fence.toleration + grace)
-            return fence
-        }
+    /// Asks for new orders, and for a report on them, although nothing has changed.
+    mutating func invalidate() {
+        version += 1
         (isStale, isWatchdogStale) = (true, true)
     }
 
-    /// ``inherited`` with longer leases for those of the Pods that have not lost theirs; nil if
-    /// none gains.
-    func renewedOrders(for pods: [Pod], at now: Instant) -> [GuardedPod]? {
-        guard let contact, contact < .distantFuture else { return nil }
-        var orders: [GuardedPod] = inherited
-        for (index, order) in inherited.enumerated() where order.end > now {
-            guard let wait = pods.first(where: { $0.uid == order.uid })?.fencedAfter else {
-                continue
-            }
-            orders[index].end = max(order.end, fencing.end(after: contact, toleration: wait))
+    /// Returns whether orders follow, which begin the leases that have ended again.
+    mutating func renew(from new: Instant, tenure: UInt64, at now: Instant) -> Bool {
+        (contact, self.tenure) = (new, tenure)
+        for (uid, fence) in postponed where hasGoodLease(at: now) {
+            (fences[uid], postponed[uid]) = (fence, nil)
+            unconfirmed.insert(uid)
+            version += 1
         }
-        return orders == inherited ? nil : orders
+        if hasFences { isStale = true }
+        isWatchdogStale = true
+        return isStale || fencing.hasWatchdog
+    }
+
+    // MARK: Orders
+
+    private func span(tolerating toleration: Span) -> Span {
+        fencing.end(after: .zero, toleration: toleration + grace) - .zero
+    }
+
+    /// An earlier daemon's orders, for a kubelet that knows its Pods and has yet to adopt them. The
+    /// guard ends those that are gone.
+    func inheritedOrders(for pods: [Pod]) -> GuardOrders? {
+        let leases: [(String, GuardState.Lease)] = report.pods.leases.sorted { $0.key < $1.key }
+        let orders: [GuardOrders.Order] = leases.compactMap { uid, lease in
+            guard let pod = pods.first(where: { $0.uid == uid }) else {
+                return GuardOrders.Order(id: uid, path: lease.path, span: .zero)
+            }
+            return pod.fencedAfter.map {
+                GuardOrders.Order(id: uid, path: lease.path, span: span(tolerating: $0))
+            }
+        }
+        return leases.isEmpty ? nil : GuardOrders(orders, tenure: tenure, version: version)
     }
 
     /// What the watchdog must guard from now on.
-    mutating func takeMounts(of pods: [Pod], on node: Node?) -> [GuardedMount] {
+    mutating func takeMounts(of pods: [Pod], on node: Node?) -> GuardOrders {
         isWatchdogStale = false
-        guard let contact else { return [] }
-        return watchdog.mounts(of: pods, on: node) {
-            fencing.end(after: contact, toleration: $0 + grace)
-        }
+        let orders: [GuardOrders.Order] = watchdog.mounts(
+            of: pods, on: node, span: span(tolerating:))
+        return GuardOrders(orders, tenure: tenure, version: version)
     }
 
     /// Until the first contact, the watchdog goes by an earlier daemon's orders.
     var hasNewsForWatchdog: Bool { fencing.hasWatchdog && isWatchdogStale && contact != nil }
 
     /// What the guard must know, in order, when that has changed.
-    mutating func takeNews() -> [GuardedPod]? {
+    mutating func takeNews() -> GuardOrders? {
         // Until then a guard knows of an earlier daemon what it has to.
         guard isStale, contact != nil else { return nil }
         isStale = false
-        return fences.sorted { $0.key < $1.key }.compactMap { uid, fence in
-            guard let end = fence.end, end < .distantFuture else { return nil }
-            return GuardedPod(uid: uid, cgroup: fence.cgroup, end: end)
+        let orders: [GuardOrders.Order] = fences.sorted { $0.key < $1.key }.map {
+            GuardOrders.Order(id: $0, path: $1.cgroup, span: span(tolerating: $1.toleration))
         }
+        return GuardOrders(orders, tenure: tenure, version: version)
     }
 }

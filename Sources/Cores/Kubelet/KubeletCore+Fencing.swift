@@ -1,33 +1,33 @@
 import Base
 import JSON
+import Leases
 import Objects
 
 /// Connects ``FenceTrack`` and ``RestartNotice`` to the Pods, the guard and the API.
 extension KubeletCore {
-    mutating func onRenewal(
-        _ contact: Instant, _ now: Instant, _ out: inout Outbox<KubeletEffect>
-    ) {
-        changeLeases(now, &out) { $0.renew(from: contact, at: now) }
-        // A new daemon's runtime may take longer than a lease to list the containers.
-        guard !hasAdoptedPods,
-            let orders = fences.renewedOrders(for: waitingPods.values.map(Pod.init), at: now)
-        else { return }
-        out.append(.guardPods(orders))
+    /// Returns whether anything follows. It comes several times a second, and mostly nothing does.
+    mutating func onContact(
+        _ contact: Instant, tenure: UInt64, _ now: Instant, _ out: inout Outbox<KubeletEffect>
+    ) -> Bool {
+        let isAwaited: Bool = csi.onContact(contact, configuration.fencing, at: now)
+        // A status that could not be written without a quorum does not wait for its back-off.
+        let unreported: [String] =
+            fences.hasHeardLately(at: now) ? [] : order.filter { pods[$0]?.report.retry.at != nil }
+        let hasOrders: Bool = fences.renew(from: contact, tenure: tenure, at: now)
+        for uid in unreported {
+            withPod(uid, now, &out) { pod, _ in pod.report.retry.noteSuccess() }
+        }
+        // A new daemon's runtime may take long to list the containers.
+        if knowsPods, !hasAdoptedPods,
+            let orders = fences.inheritedOrders(for: waitingPods.values.map(Pod.init))
+        {
+            out.append(.guardOrders(.pods, orders))
+        }
+        return isAwaited || hasOrders || !unreported.isEmpty
     }
 
     /// Why fenced Pods cannot start, and may be stopped although the node has its lease.
     package var guardProblem: String? { fences.problem }
-
-    /// Advances the Pods whose lease the change begins, ends or shortens.
-    mutating func changeLeases(
-        _ now: Instant, _ out: inout Outbox<KubeletEffect>, _ change: (inout FenceTrack) -> Void
-    ) {
-        let before: FenceTrack = fences
-        change(&fences)
-        for uid in fences.changedLeases(since: before, at: now) {
-            withPod(uid, now, &out) { $0.advance(&$1) }
-        }
-    }
 
     mutating func onStopping(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         // Volumes in use are detached when the lease ends, also those whose Pods are gone.
@@ -52,24 +52,26 @@ extension KubeletCore {
         guard knowsPods, fences.hasNewsForWatchdog else { return }
         let bound: [Pod] =
             pods.values.filter(\.isInAPI).map(\.pod) + waitingPods.values.map(Pod.init)
-        out.append(.guardMounts(fences.takeMounts(of: bound, on: node.document)))
+        out.append(.guardOrders(.mounts, fences.takeMounts(of: bound, on: node.document)))
     }
 
     private mutating func tellGuard(_ out: inout Outbox<KubeletEffect>) {
         // The first list of Pods may be of containers that an earlier daemon has under guard.
         guard knowsPods, relist.last != nil, let guarded = fences.takeNews() else { return }
-        out.append(.guardPods(guarded))
+        out.append(.guardOrders(.pods, guarded))
     }
 
-    mutating func onPodsGuarded(
-        _ result: GuardResult, _ now: Instant, _ out: inout Outbox<KubeletEffect>
-    ) {
-        guard hasAdoptedPods else {
-            fences.inherited = result.orders ?? fences.inherited
-            return
+    /// Returns whether anything follows.
+    mutating func onLeases(
+        _ report: LeaseReport, _ now: Instant, _ out: inout Outbox<KubeletEffect>
+    ) -> Bool {
+        if let contact = report.contact { restart.noteContact(contact) }
+        let before: FenceTrack = fences
+        guard fences.take(report), hasAdoptedPods else { return false }
+        for uid in fences.changedLeases(since: before, at: now) {
+            withPod(uid, now, &out) { $0.advance(&$1) }
         }
-        changeLeases(now, &out) { $0.onGuarded(result, at: now) }
-        guard result.problem == nil else { return }
+        guard fences.isGuarded else { return true }
         // These writes let the leader rely on the guard, so they follow its orders. One that fails
         // is repeated with the next news.
         for uid in fences.unconfirmed.sorted() where fences.lease(of: uid, at: now) != .awaited {
@@ -79,5 +81,6 @@ extension KubeletCore {
         if let write = restart.withdrawal(from: node.document) {
             out.append(.write(tickets.next(), write))
         }
+        return true
     }
 }

@@ -207,7 +207,6 @@ extension KubeletCore {
             drop(pod)
         } else {
             wakeAt[uid] = pod.deadline(after: now, limits)
-            leaseEnds[uid] = fences.end(of: uid, after: now)
             if pod.wishesToResize { resizing.insert(uid) } else { resizing.remove(uid) }
             pods[uid] = pod
         }
@@ -235,7 +234,6 @@ extension KubeletCore {
         order.removeAll { $0 == pod.uid }
         if pod.isStatic { statics.noteEnd(of: pod) }
         wakeAt[pod.uid] = nil
-        leaseEnds[pod.uid] = nil
         fences.forget(pod.uid)
         csi.note(nil, of: pod.uid)
         userRanges.release(pod.uid)

@@ -34,8 +34,6 @@ package struct KubeletCore: Sendable {
     var knowsPods = false
     var recalled: RecalledPods = RecalledPods()
     var wakeAt: [String: Instant] = [:]
-    /// When the lease of each fenced Pod ends, as far as it was known at the Pod's last turn.
-    var leaseEnds: [String: Instant] = [:]
     /// The UIDs of Pods that wish for other resources than they have.
     var resizing: Set<String> = []
     /// By the UID of a critical Pod, those that end so that it can start.
@@ -121,23 +119,9 @@ package struct KubeletCore: Sendable {
             node.annotations[name] = value.map(JSON.string) ?? .null
         case .runtimeReady(let isReady, let message):
             onRuntimeReady(isReady, message, now, &out)
-        case .contact(let contact):
-            // It comes several times a second, and mostly concerns nobody.
-            let isAwaited: Bool = csi.onContact(contact, configuration.fencing, at: now)
-            // A status that could not be written without a quorum does not wait for its back-off.
-            let unreported: [String] =
-                fences.mayExtend(at: now) ? [] : order.filter { pods[$0]?.report.retry.at != nil }
-            if fences.isRenewal(contact) {
-                onRenewal(contact, now, &out)
-            } else if !isAwaited, unreported.isEmpty {
-                return
-            }
-            for uid in unreported {
-                withPod(uid, now, &out) { pod, _ in pod.report.retry.noteSuccess() }
-            }
-        case .guardInherited(let orders): fences.inherited = orders
-        case .podsGuarded(let result): onPodsGuarded(result, now, &out)
-        case .mountsGuarded(let problem): changeLeases(now, &out) { $0.watchdogProblem = problem }
+        case .contact(let contact, let tenure):
+            guard onContact(contact, tenure: tenure, now, &out) else { return }
+        case .leases(let report): guard onLeases(report, now, &out) else { return }
         case .stopping: onStopping(now, &out)
         case .daemonStalled: startLimit.noteStall(at: now)
         case .shutdown(let grace, let criticalGrace): onShutdown(grace, criticalGrace, now)
@@ -183,7 +167,6 @@ package struct KubeletCore: Sendable {
             if let instant, instant < earliest ?? .distantFuture { earliest = instant }
         }
         for instant in wakeAt.values { consider(instant) }
-        for instant in leaseEnds.values { consider(instant) }
         consider(relist.deadline)
         consider(relist.unhealthyAt)
         consider(nodeDeadline)
@@ -304,18 +287,9 @@ package struct KubeletCore: Sendable {
 
     private mutating func onWake(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         if fences.problem != nil { fences.invalidate() }
-        for uid in order {
-            let isDue = wakeAt[uid].map { $0 <= now } ?? false
-            guard isDue || hasLostLease(uid, now) else { continue }
+        for uid in order where wakeAt[uid].map({ $0 <= now }) == true {
             withPod(uid, now, &out) { $0.advance(&$1) }
         }
-    }
-
-    /// Nearly always the lease was renewed since, and the Pod has nothing to do.
-    private mutating func hasLostLease(_ uid: String, _ now: Instant) -> Bool {
-        guard let end = leaseEnds[uid], end <= now else { return false }
-        leaseEnds[uid] = fences.end(of: uid, after: now)
-        return leaseEnds[uid] == nil
     }
 
     mutating func advanceAll(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {

@@ -1,4 +1,5 @@
 package import Base
+package import Leases
 package import Objects
 
 /// What ``KubeletCore`` wants done.
@@ -13,31 +14,15 @@ package enum KubeletEffect: Sendable, Equatable {
     case configureNetwork(Ticket, podCIDR: String)
     /// No Pod runs any more, and the API knows it: the machine may be switched off.
     case podsEnded
-    /// From now on end the processes of exactly these Pods when their instant has come, whether
-    /// this daemon lives or not, and whatever starts in them later.
-    case guardPods([GuardedPod])
-    /// From now on let the watchdog reset the machine if one of these is mounted after its end.
-    case guardMounts([GuardedMount])
-    /// The guard has the leases with which Pods run on while the daemon is away.
+    /// From now on end exactly these Pods or mounts with the node's lease, whether this daemon
+    /// lives or not.
+    case guardOrders(GuardKind, GuardOrders)
+    /// The orders are out with which Pods run on while the daemon is away.
     case mayStop
     /// The Pod's containers were killed because its lease ended; for the log.
     case podFenced(ObjectKey)
     /// A rare branch was taken; tests ask for it.
     case mark(String)
-}
-
-/// A Pod that must end when the machine's lease does.
-package struct GuardedPod: Sendable, Equatable {
-    package var uid: String
-    /// The cgroup that holds all its processes.
-    package var cgroup: String
-    package var end: Instant
-
-    package init(uid: String, cgroup: String, end: Instant) {
-        self.uid = uid
-        self.cgroup = cgroup
-        self.end = end
-    }
 }
 
 /// What a token is for (`authentication.k8s.io/v1` TokenRequest, bound to a Pod).

@@ -1,5 +1,6 @@
 package import Base
 package import JSON
+package import Leases
 package import Objects
 
 /// What happened, for ``KubeletCore``. Any input is legal in any state.
@@ -21,15 +22,11 @@ package enum KubeletInput: Sendable {
     /// Keeps an annotation of the Node at this value; nil keeps it absent.
     case nodeAnnotation(String, String?)
     /// This machine was in contact with the cluster at that instant, and knows what was decided
-    /// about its Pods before. Fenced Pods run for a while from then on; before the first of a run,
-    /// none is started.
-    case contact(Instant)
-    /// When the guard ends which Pods, as an earlier daemon has told it; at the start.
-    case guardInherited([GuardedPod])
-    /// The result of ``KubeletEffect/guardPods(_:)``.
-    case podsGuarded(GuardResult)
-    /// The result of ``KubeletEffect/guardMounts(_:)``.
-    case mountsGuarded(problem: String?)
+    /// about its Pods before. Before the first of a run, no fenced Pod is started.
+    case contact(Instant, tenure: UInt64)
+    /// What the guards go by: at the start, after new orders, and whenever a lease is extended or
+    /// ends.
+    case leases(LeaseReport)
     /// Records a warning Event on the Node.
     case nodeWarning(reason: String, message: String)
     /// The daemon is about to stop while its Pods run on. Answered by ``KubeletEffect/mayStop``.
@@ -78,17 +75,4 @@ package enum KubeletInput: Sendable {
     /// without hints it looks every ``KubeletLimits/relistPeriod``.
     case containerExited(id: String)
     case wake
-}
-
-/// What became of new orders for the fencing guard.
-package struct GuardResult: Sendable {
-    /// Nil when the guard still has the previous ones.
-    package let orders: [GuardedPod]?
-    /// Why they were not written, or no guard runs.
-    package let problem: String?
-
-    package init(orders: [GuardedPod]?, problem: String? = nil) {
-        self.orders = orders
-        self.problem = problem
-    }
 }

@@ -15,17 +15,24 @@ struct RestartNotice: Sendable {
         case giveUp
     }
 
+    /// From the announcement or the last contact: a cluster that is only busy is waited for.
     private static let commitTimeout: Span = .seconds(2)
+    private static let waitMax: Span = .seconds(10)
 
     /// The value of this daemon's annotation; nil until it is about to stop.
     private var token: String?
     private(set) var deadline: Instant?
+    private var waitEnd: Instant = .zero
 
     mutating func announce(on node: Node, token: String, at now: Instant) -> ObjectWrite {
         self.token = token
-        deadline = now + Self.commitTimeout
+        (deadline, waitEnd) = (now + Self.commitTimeout, now + Self.waitMax)
         return .patch(
             node.key, ["metadata": ["annotations": [Node.restartAnnotation: .string(token)]]])
+    }
+
+    mutating func noteContact(_ contact: Instant) {
+        deadline = deadline.map { min(max($0, contact + Self.commitTimeout), waitEnd) }
     }
 
     /// Reports the end of the wait, once.

@@ -1,18 +1,7 @@
 package import Base
 import JSON
+package import Leases
 import Objects
-
-/// A volume that the leader may give to another node, and that must not be mounted here by then.
-package struct GuardedMount: Sendable, Equatable {
-    /// A part that the path of the mount point contains.
-    package var path: String
-    package var end: Instant
-
-    package init(path: String, end: Instant) {
-        self.path = path
-        self.end = end
-    }
-}
 
 /// What to do with the watchdog now.
 package enum WatchdogAction: Sendable, Equatable {
@@ -22,7 +11,7 @@ package enum WatchdogAction: Sendable, Equatable {
     /// The machine resets after ``Fencing/watchdogTimeout``, unless its lease is renewed first.
     case letExpire
 
-    package init(guarding mounts: [GuardedMount], among mountPoints: [String], at now: Instant) {
+    package init(guarding mounts: [GuardDeadline], among mountPoints: [String], at now: Instant) {
         let ends: [Instant] = mounts.filter { mount in
             mountPoints.contains { ($0 + "/").contains(mount.path) }
         }.map(\.end)
@@ -64,8 +53,8 @@ struct WatchdogTrack: Sendable {
             ])
     }
 
-    /// - Parameter end: when a lease with this toleration ends.
-    func mounts(of pods: [Pod], on node: Node?, end: (Span) -> Instant) -> [GuardedMount] {
+    /// - Parameter span: how long a lease with this toleration lasts.
+    func mounts(of pods: [Pod], on node: Node?, span: (Span) -> Span) -> [GuardOrders.Order] {
         var users: [ObjectKey: [Pod]] = [:]
         for pod in pods where !pod.isFinished {
             for name in pod.volumes.compactMap({ pod.claimName(of: $0) }) {
@@ -77,11 +66,12 @@ struct WatchdogTrack: Sendable {
         let present: [Volume] = volumes.values.filter {
             users[$0.claim] != nil || inUse.contains($0.name)
         }
-        return Dictionary(grouping: present, by: \.name).values.flatMap { same -> [GuardedMount] in
+        return Dictionary(grouping: present, by: \.name).values.flatMap {
+            same -> [GuardOrders.Order] in
             let delays: [Span?] = same.flatMap { users[$0.claim] ?? [] }.map(\.fencedAfter)
             guard !delays.contains(nil) else { return [] }
-            let end: Instant = end(delays.compactMap { $0 }.max() ?? .zero)
-            return same.flatMap(\.paths).map { GuardedMount(path: $0, end: end) }
-        }.filter { $0.end < .distantFuture }.sorted { ($0.path, $0.end) < ($1.path, $1.end) }
+            let span: Span = span(delays.compactMap { $0 }.max() ?? .zero)
+            return same.flatMap(\.paths).map { GuardOrders.Order(id: $0, path: $0, span: span) }
+        }.sorted { ($0.path, $0.span) < ($1.path, $1.span) }
     }
 }

@@ -13,18 +13,6 @@ extension RaftCore {
             ?? contacts.strangersSince
     }
 
-    /// Of a leader: the last answer of a member or worker in this term; nil for another machine.
-    package func lastHeard(_ member: MachineName) -> Instant? {
-        position(of: member).map { peers[$0].lastHeard }
-            ?? workerPosition(of: member).map { workers[$0].contact.heard.heardAt }
-    }
-
-    /// Of a leader: the members and workers that have not answered it for so long.
-    package func silentMembers(for span: Span, at now: Instant) -> [MachineName] {
-        peers.filter { now - $0.lastHeard >= span }.map(\.name)
-            + workers.filter { now - $0.contact.heard.heardAt >= span }.map(\.name)
-    }
-
     // MARK: A leader
 
     /// The next round is sent now; what was heard by now is true when a majority has answered it.
@@ -77,12 +65,13 @@ extension RaftCore {
 
     // MARK: A follower
 
-    /// The leader heard this machine's answer with that stamp, and had committed that much.
+    /// The leader heard this machine's answer with that stamp, and had committed that much. A lease
+    /// that has not ended is renewed without those entries: they have replaced no Pod.
     mutating func onHeard(
         _ stamp: UInt64, applied commit: UInt64, at now: Instant,
         into out: inout Outbox<RaftEffect>
     ) {
-        guard stamp > 0, appliedIndex >= commit,
+        guard stamp > 0, appliedIndex >= commit || holdsFencingLease(at: now),
             let time = contacts.time(ofStamp: stamp, at: now)
         else { return }
         note(contact: time, into: &out)

@@ -1,15 +1,10 @@
-package import Base
+import Base
 
 // A node whose disk is stalled or has failed acknowledges nothing, but follows the log in memory,
 // so that its API and its kubelet keep working. It never trusts what a failed write has left: it
 // replaces the whole WAL with what it has in memory.
 extension RaftCore {
     package var hasDiskFailed: Bool { durability.hasFailed }
-
-    /// For how long the disk has owed a response.
-    package func diskDelay(at now: Instant) -> Span {
-        now - (durability.oldestWriteStartedAt ?? now)
-    }
 
     func fitsInMemory(_ message: RaftMessage) -> Bool {
         guard case .append = message else { return false }
@@ -36,7 +31,7 @@ extension RaftCore {
         sendAppend(at: now, position: position, isEmptyAllowed: false, into: &out)
     }
 
-    /// Each attempt encodes the whole log on the daemon's loop, so a long one is tried less often.
+    /// Each attempt encodes the whole log on Raft's thread, so a long one is tried less often.
     var rewritePause: Span { .seconds(2 + Int64(log.byteCount >> 25)) }
 
     mutating func rewriteLogIfDue(at now: Instant, into out: inout Outbox<RaftEffect>) {

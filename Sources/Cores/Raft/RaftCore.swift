@@ -188,7 +188,7 @@ package struct RaftCore: Sendable {
     package var name: MachineName { configuration.name }
     package var term: UInt64 { hardState.term }
     package var lastIndex: UInt64 { log.lastIndex }
-    package var isAppliedDurable: Bool { durability.durableIndex >= appliedIndex }
+    package var durableIndex: UInt64 { durability.durableIndex }
     /// The membership in effect.
     package var membership: RaftMembership { memberships.latest }
     package var snapshotMetadata: RaftSnapshotMetadata { snapshot }

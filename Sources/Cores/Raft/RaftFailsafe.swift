@@ -77,14 +77,18 @@ extension RaftCore {
         _ stamp: UInt64, _ voters: [MachineName], from voter: MachineName, at now: Instant,
         into out: inout Outbox<RaftEffect>
     ) {
-        guard let lease = configuration.fencingLease, let contact, now < contact + lease,
-            knowsEveryPossibleLeader, voters == membership.allVoters,
+        guard holdsFencingLease(at: now), knowsEveryPossibleLeader, voters == membership.allVoters,
             let sentAt = contacts.time(ofStamp: stamp, at: now)
         else { return }
         for node in [voter, name] { failsafe.noteGrant(of: node, among: voters, sentAt: sentAt) }
         guard let granted = failsafe.contact(with: voters) else { return }
         out.append(.mark("raft.lease.failsafe"))
         note(contact: granted, into: &out)
+    }
+
+    func holdsFencingLease(at now: Instant) -> Bool {
+        guard let lease = configuration.fencingLease, let contact else { return false }
+        return now < contact + lease
     }
 
     /// A contact in this run shows that the terms of earlier runs are over, or their leader known.

@@ -25,7 +25,7 @@ package struct RaftEntry: Hashable, Sendable {
     }
 
     /// Roughly what the entry weighs in memory, in a message and on disk.
-    var byteCount: Int {
+    package var byteCount: Int {
         switch payload {
         case .noop: 24
         case .command(let bytes): 24 + bytes.count

@@ -157,6 +157,9 @@ final class APIFront: HTTPRequestReceiver {
     private func evaluate(
         _ apiRequest: APIRequest, _ request: HTTPRequest, _ exchange: HTTPExchange
     ) {
+        if APICore.isAboutHealth(apiRequest), shell.liveness.status.isStalled {
+            return exchange.refuse(StatusError(.serviceUnavailable, "the state loop has stalled"))
+        }
         let ticket = counter.withLockedValue { $0.next() }
         // The machine that the client spoke to counts what it passes on.
         if !request.isForwarded { exchange.count(shell.meter.begin(apiRequest, at: .now)) }

@@ -97,7 +97,7 @@ extension ClusterRoutes {
                 name, certificate.certified, vaultKey: request.vaultKey, boxes: boxes, token: token)
         }
         submit(change, to: shell, reply) { shell in
-            shell.sealer.learn(certificate.mesh, at: .now)
+            shell.liveness.learn(certificate.mesh)
             shell.logger.info("admitted \(name)", metadata: ["address": "\(request.address)"])
             return try answer(certificate, of: shell)
         }

@@ -179,12 +179,7 @@ package struct ClusterRoutes: Sendable {
     ) -> Bool {
         switch (method, path) {
         case (.GET, Self.membersPath):
-            onLoop(exchange) { shell in
-                let sealer = shell.sealer
-                let report = MembersReport(
-                    core: shell.core, now: .now, traffic: sealer.traffic)
-                return report.json.bytes
-            }
+            onLoop(exchange) { MembersReport($0, at: .now).json.bytes }
         case (.DELETE, _) where path.hasBytePrefix(Self.membersPath + "/"):
             let name = String(path.dropFirstBytes(Self.membersPath.utf8.count + 1))
             onLoop(exchange) { try remove(name, query, with: $0, $1) }
@@ -277,7 +272,7 @@ package struct ClusterRoutes: Sendable {
     // MARK: Administration
 
     private func status(of shell: isolated DaemonShell) -> JSON {
-        let raft = shell.core.raftCore
+        let raft = shell.liveness.status.raft
         let counters = shell.sealer.counters
         return [
             "name": .string(configuration.name.text), "cluster": .string(clusterID),

@@ -99,7 +99,7 @@ struct CredentialWatch: Sendable {
             else { continue }
             let found: GossipSeed = .init(
                 name: seed.name, address: seed.address, certificate: fresh)
-            await shell.learn([found])
+            shell.liveness.learn([found])
             if hasLostPeers { shell.deliver(.seeds([found])) }
         }
     }

@@ -13,6 +13,7 @@ import HostNetwork
 package import HostSystem
 import Identity
 import Kubelet
+import Liveness
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -37,7 +38,7 @@ package struct DaemonRunner: Sendable {
     }
 
     /// How long the restart notice and the goodbye may take before the process ends anyway.
-    private static let leaveTimeout = TimeAmount.seconds(4)
+    private static let leaveTimeout = TimeAmount.seconds(12)
     /// The API's threads evaluate requests, so a machine with more processors gets more of them.
     private static let apiThreads = max(2, min(16, System.coreCount))
 
@@ -78,7 +79,7 @@ package struct DaemonRunner: Sendable {
         let apiLoops = MultiThreadedEventLoopGroup(numberOfThreads: Self.apiThreads)
         let health = ProxyHealthServer(group: apiLoops, trust: trust, logger: logger)
         let shell = try makeShell(identity, in: directory, trust, health, logger)
-        try await shell.prepareWatchdog()
+        try await shell.liveness.prepareGuards()
         await shell.applyRevocations()
         if acceptsStoreCalls { await shell.acceptStoreCalls() }
         let (runtime, network) = (shell.runtime, shell.network)
@@ -87,15 +88,17 @@ package struct DaemonRunner: Sendable {
             frontProxy: shell.frontProxy)
 
         let pacer: NIOLoopBound<TurnPacer> = try await TurnPacer.start(on: shell.eventLoop)
-        let datagrams = try await bindMesh(shell)
-        let links = try await bindLinks(shell)
+        let datagrams = try await bindMesh(shell.liveness)
+        let links = try await bindLinks(shell.liveness, trust)
         let auditor = try Auditor(configuration.audit, logger: logger)
         let routes = ClusterRoutes(
             configuration: configuration, clusterID: identity.clusterID, shell: shell)
         let front = APIFront(shell: shell, routes: routes, auditor: auditor)
-        await shell.attach(
-            datagrams: datagrams, links: links, front: front, streams: streams,
-            auditor: auditor, pacer: pacer)
+        await shell.attach(front: front, streams: streams, auditor: auditor, pacer: pacer)
+        await shell.liveness.attach(
+            datagrams: datagrams, links: links,
+            pacer: try await TurnPacer.start(on: shell.liveness.eventLoop),
+            stateLoop: shell.asStateLoop)
         let server = try await listen(front, trust, apiLoops)
         await listenAsKubelet(front, trust, apiLoops, logger)
         try await startDNS(shell, on: apiLoops.next())
@@ -191,27 +194,34 @@ package struct DaemonRunner: Sendable {
             dataDirectory: configuration.dataDirectory
         ).add(configuration.storage.localDirectory)
         settings.limits.scanSeats = 4 * Self.apiThreads
-        let core = DaemonCore(
+        let cores: (state: DaemonCore, liveness: LivenessCore) = DaemonCore.make(
             configuration: settings,
             restored: log.restored, store: log.store,
             saved: settings.isWorker ? try savedView(vaultKey, logger) : SavedView(),
             random: Random(seed: .random(in: 0 ... .max)), now: .now, wallTime: .now)
-        let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
-        loop.execute { ProcessPriority.raiseLoop(niceness: configuration.niceness) }
-        let shell = DaemonShell(
+        let liveness: LivenessShell = LivenessShell(
+            cores.liveness, limits: settings.limits.liveness, configuration: configuration,
+            sealer: sealer, log: log.directory,
+            eventLoop: makeLoop(niceness: 2 * configuration.niceness), logger: logger)
+        log.directory.onPersisted(liveness.didPersist)
+        return DaemonShell(
             configuration: configuration,
             identity: DaemonShell.Identity(
                 directory: directory, contents: identity, vaultKey: vaultKey, trust: trust),
-            core: core, sealer: sealer, log: log.directory,
+            core: cores.state, liveness: liveness, log: log.directory,
             runtime: try RuntimeClient(
                 endpoint: configuration.containerRuntime.endpoint,
                 driver: RBDDriver(configuration)),
             network: MachineNetwork(
                 configuration: configuration, wireGuardKey: identity.wireGuardKey, health: health,
                 pluginDirectory: RuntimeSettings.installedPluginDirectory, logger: logger),
-            eventLoop: loop, logger: logger)
-        log.directory.onPersisted { shell.didPersist($0, $1) }
-        return shell
+            eventLoop: makeLoop(niceness: 3 * configuration.niceness / 2), logger: logger)
+    }
+
+    private func makeLoop(niceness: Int) -> any EventLoop {
+        let loop: any EventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+        loop.execute { ProcessPriority.raiseThread(to: niceness) }
+        return loop
     }
 
     /// The network whose machines hear this one without a router.
@@ -251,13 +261,13 @@ package struct DaemonRunner: Sendable {
         return log
     }
 
-    private func bindMesh(_ shell: DaemonShell) async throws -> NIOLoopBound<DatagramSocket> {
+    private func bindMesh(_ shell: LivenessShell) async throws -> NIOLoopBound<DatagramSocket> {
         try await reportingPort(configuration.mesh.port, "mesh.port") {
             try await DatagramSocket.bind(
                 address: configuration.address, port: configuration.mesh.port,
                 on: shell.eventLoop,
                 admit: { head, bytes in
-                    shell.assumeIsolated { $0.sealer.admits(head, bytes: bytes) }
+                    shell.sealer.withLockedValue { $0.admits(head, bytes: bytes) }
                 }
             ) { source, bytes in
                 shell.assumeIsolated { $0.receiveDatagram(bytes, from: source) }
@@ -265,8 +275,10 @@ package struct DaemonRunner: Sendable {
         }
     }
 
-    private func bindLinks(_ shell: DaemonShell) async throws -> NIOLoopBound<PeerLinks> {
-        let (eventLoop, trust) = (shell.eventLoop, shell.trust)
+    private func bindLinks(
+        _ shell: LivenessShell, _ trust: MachineTrust
+    ) async throws -> NIOLoopBound<PeerLinks> {
+        let eventLoop = shell.eventLoop
         let links = try await eventLoop.submit {
             NIOLoopBound(PeerLinks(eventLoop: eventLoop, trust: trust), eventLoop: eventLoop)
         }.get()
@@ -329,8 +341,7 @@ package struct DaemonRunner: Sendable {
         _ shell: DaemonShell, _ identity: IdentityDirectory.Contents
     ) async {
         let seeds = identity.gossipSeeds(knowing: shell.peersFile.read())
-        await shell.learn(seeds)
-        shell.deliver(.kubelet(.guardInherited(await shell.podGuard.inheritedEnds)))
+        shell.liveness.learn(seeds)
         await shell.announceStorage()
         shell.deliver(.start(seeds: seeds))
         guard let bootstrap = identity.bootstrap else { return }

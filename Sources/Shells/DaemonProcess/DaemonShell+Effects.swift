@@ -11,6 +11,7 @@ import HostNetwork
 import HostSystem
 import JSON
 import Kubelet
+import Liveness
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -28,10 +29,7 @@ extension DaemonShell {
     /// Does what the core wants; a new effect does not compile until it is handled here.
     func perform(_ effect: DaemonEffect) {
         switch effect {
-        case .sendDatagram(let name, let address, let payload):
-            for sealed in sealer.seal(payload, to: name) { datagrams?.send(sealed, to: address) }
-        case .sendState(let name, let address, let payload):
-            links?.send(state: payload, to: name, at: address)
+        case .liveness(let request): requests.append(request)
         case .memberForgotten(let name): onMemberForgotten(name)
         case .nameConflict(let record): onNameConflict(record)
         case .memberChanged(let member): onMemberChanged(member)
@@ -40,21 +38,14 @@ extension DaemonShell {
         case .identityAnswered(let ticket, let error): onIdentityAnswered(ticket, error)
         case .trustChanged: onTrustChanged()
         case .renewCertificates(let reason): renewCertificates(reason)
-        case .sendRaft(let name, let address, let message, let compresses):
-            links?.send(message, compresses: compresses, to: name, at: address)
         case .sendFeed(let name, let address, let frame): links?.send(frame, to: name, at: address)
         case .signForWorker(let call, let signing): sign(signing, for: call)
         case .probeWorker(let name, let address): probe(worker: name, at: address)
         case .certified(let result): onCertified(result)
         case .saveView(let view): save(view)
         case .recalled: logger.warning("no quorum is reachable; starting this node's last Pods")
-        case .persist(let persist): onPersist(persist)
         case .saveSnapshot(let metadata, let store): save(store, as: metadata)
-        case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
-            writeSnapshot(ticket, metadata, bytes, at: offset)
         case .installSnapshot(let metadata): install(metadata)
-        case .readSnapshot(let ticket, let metadata, let offset, let countMax):
-            readSnapshot(ticket, metadata, offset: offset, countMax: countMax)
         case .respond(let ticket, let response): respond(ticket, response)
         case .seated(let ticket): front?.routes.join(ticket, with: self)
         case .barrierPassed(let ticket, let refusal): resumeReads(behind: ticket, refusal)
@@ -79,8 +70,6 @@ extension DaemonShell {
         case .callWebhook(let ticket, let call): ask(call, ticket)
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)
-        case .guardPods(let pods): receive(.kubelet(.podsGuarded(podGuard.watch(pods))))
-        case .guardMounts(let mounts): guardMounts(mounts)
         case .podFenced(let pod): logFencing(of: pod)
         case .issuePodToken(let ticket, let issue): issuePodToken(ticket, issue)
         case .configureNetwork(let ticket, let podCIDR): configureNetwork(ticket, podCIDR)
@@ -97,28 +86,9 @@ extension DaemonShell {
         }
     }
 
-    private func onPersist(_ persist: RaftPersist) {
-        metrics.willPersist(persist, at: .now)
-        log.persist(persist)
-    }
-
     private func onNameConflict(_ record: GossipMember) {
         nameConflict = record
         onExpelled?()
-    }
-
-    private func writeSnapshot(
-        _ ticket: Ticket, _ metadata: RaftSnapshotMetadata, _ bytes: [UInt8], at offset: UInt64
-    ) {
-        log.write(bytes, at: offset) { [self] result in
-            didWork("receive a snapshot", result, else: .snapshotRefused(metadata)) {
-                .snapshotWritten(ticket)
-            }
-        }
-    }
-
-    private func guardMounts(_ mounts: [GuardedMount]) {
-        receive(.kubelet(.mountsGuarded(problem: mountGuard.watch(mounts))))
     }
 
     private func setRoutes(_ routes: [PodRoute]) {
@@ -186,33 +156,24 @@ extension DaemonShell {
     private func save(_ store: StoreCore, as metadata: RaftSnapshotMetadata) {
         log.save(metadata, encoding: store) { [self] result in
             // The log cannot be cut before one is written.
-            didWork("write a snapshot", result, else: .snapshotFailed(metadata)) {
+            liveness.didWork("write a snapshot", result, else: .snapshotFailed(metadata)) {
                 .snapshotSaved(metadata)
-            }
-        }
-    }
-
-    private func readSnapshot(
-        _ ticket: Ticket, _ metadata: RaftSnapshotMetadata, offset: UInt64, countMax: Int
-    ) {
-        log.readSnapshot(metadata, offset: offset, countMax: countMax) { [self] result in
-            didWork("send a snapshot", result, else: .snapshotUnavailable(ticket)) { piece in
-                piece.map { .snapshotRead(ticket, bytes: $0.bytes, isLast: $0.isLast) }
-                    ?? .snapshotUnavailable(ticket)
             }
         }
     }
 
     private func install(_ metadata: RaftSnapshotMetadata) {
         log.install(metadata) { [self] result in
-            didWork("install a snapshot", result, else: .snapshotRefused(metadata)) {
-                .snapshotInstalled(metadata, $0)
+            switch result {
+            case .success(let store): deliver(.snapshotInstalled(metadata, store))
+            case .failure(let error):
+                logger.error("cannot install a snapshot", metadata: ["error": "\(error)"])
+                deliver(.snapshotRefused(metadata))
             }
         }
     }
 
     private func onMemberChanged(_ member: GossipMember) {
-        if let certificate = member.certificate { sealer.learn(certificate, at: .now) }
         logger.info(
             "member \(member.name) is \(member.status)", metadata: ["at": "\(member.address)"])
         if member.status == .alive, member.isTooOld {
@@ -231,34 +192,6 @@ extension DaemonShell {
 
     private func noteMembers() {
         peersFile.note(core.gossip.members.sorted, core.identities)
-    }
-
-    /// Called on the disk's thread.
-    nonisolated func didPersist(
-        _ persistence: RaftPersistence, _ result: Result<Void, ShellError>
-    ) {
-        switch result {
-        case .success: deliver(.persisted(persistence))
-        case .failure(let error):
-            // The core tries again every few seconds.
-            if walError.withLockedValue({ exchange(&$0, with: error) })?.code != error.code {
-                logger.critical("cannot write the WAL", metadata: ["error": "\(error)"])
-            }
-            deliver(.persistFailed)
-        }
-    }
-
-    /// Tells the core what became of work on snapshots. Called on their thread.
-    private nonisolated func didWork<Value>(
-        _ operation: String, _ result: Result<Value, ShellError>, else failed: DaemonInput,
-        _ input: (Value) -> DaemonInput
-    ) {
-        switch result {
-        case .success(let value): deliver(input(value))
-        case .failure(let error):
-            logger.error("cannot \(operation)", metadata: ["error": "\(error)"])
-            deliver(failed)
-        }
     }
 
     // MARK: Clients

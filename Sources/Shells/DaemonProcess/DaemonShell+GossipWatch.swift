@@ -53,15 +53,14 @@ extension DaemonShell {
             gossipWatchCount -= 1
             return watch.exchange.endStream()
         }
-        let leader: MachineName? = core.raftCore?.leader
+        let leader: MachineName? = liveness.status.raft?.leader
         if watch.refresh <= now || watch.sequence != gossipHistory.sequence
             || watch.leader != leader
         {
-            let sealer: DatagramSealer = sealer
             let view: JSON = [
                 "time": .string(WallTime.now.rfc3339Micro),
                 "epoch": .string(String(core.configuration.epoch)),
-                "members": MembersReport(core: core, now: now, traffic: sealer.traffic).json,
+                "members": MembersReport(self, at: now).json,
                 "changes": gossipHistory.json(after: watch.sequence),
             ]
             watch.exchange.write(view.bytes + [UInt8(ascii: "\n")])

@@ -8,6 +8,7 @@ import HTTP
 import HostSystem
 import Identity
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NodeConfiguration
 import Objects
@@ -37,7 +38,10 @@ extension DaemonShell {
     @discardableResult
     func applyRevocations() -> TrustUpdate {
         let update: TrustUpdate = core.trustUpdate(savedGeneration: identity.generation)
-        sealer.setSerials(revoked: update.revokedSerials, current: update.currentSerials)
+        liveness.sealer.withLockedValue {
+            $0.setSerials(revoked: update.revokedSerials, current: update.currentSerials)
+        }
+        liveness.disconnect(update.removedNodes)
         for name in update.removedNodes { links?.disconnect(name) }
         trust.setSerials(revoked: update.revokedSerials, current: update.currentSerials)
         return update
@@ -57,7 +61,7 @@ extension DaemonShell {
     }
 
     private func adopt(_ keyring: Keyring) {
-        sealer.trust(keyring.authorities.map(\.meshPublicKey))
+        liveness.sealer.withLockedValue { $0.trust(keyring.authorities.map(\.meshPublicKey)) }
         let authorities = keyring.authorities.map(IdentityDirectory.Authority.init)
         guard
             keyring.generation > identity.generation || authorities != identity.authorities
@@ -180,7 +184,7 @@ extension DaemonShell {
             // What else the identity says may have changed while the file was written.
             shell.identity.renew(keys, tls, gossip)
             shell.useIdentity()
-            shell.sealer.rotate(to: keys.mesh, certificate: gossip)
+            shell.liveness.sealer.withLockedValue { $0.rotate(to: keys.mesh, certificate: gossip) }
             shell.logger.info(
                 "renewed the certificates",
                 metadata: ["reason": "\(keys.reason.rawValue)", "serial": "\(gossip.serial)"])

@@ -112,6 +112,7 @@ extension DaemonShell {
             .gauge, "podmesh_gossip_incarnation", "This node's gossip incarnation number.",
             core.gossip.local.incarnation)
         let peers = members.map(\.name).filter { $0 != core.configuration.name }
+        let sealer: DatagramSealer = sealer
         let traffic = peers.map { ($0, sealer.traffic(of: $0)) }
         func perPeer(_ value: (PeerTraffic) -> UInt64) -> [(MetricsText.Labels, String)] {
             traffic.map { ([("peer", $0.0.text)], "\(value($0.1))") }
@@ -154,7 +155,7 @@ extension DaemonShell {
     }
 
     private func addRaft(to text: inout MetricsText) {
-        let raft = core.raftCore
+        let (raft, metrics) = (liveness.status.raft, liveness.metrics.withLockedValue { $0 })
         text.add(
             .gauge, "podmesh_raft_is_leader", "Whether this node is the Raft leader.",
             raft?.role == .leader ? 1 : 0)
@@ -164,7 +165,8 @@ extension DaemonShell {
         text.add(.gauge, "podmesh_raft_term", "The current term.", raft?.term ?? 0)
         text.add(.gauge, "podmesh_raft_commit_index", "The commit index.", raft?.commitIndex ?? 0)
         text.add(
-            .gauge, "podmesh_raft_applied_index", "The applied index.", raft?.appliedIndex ?? 0)
+            .gauge, "podmesh_raft_applied_index", "The applied index.",
+            isWorker ? 0 : core.store.appliedIndex)
         text.add(
             .gauge, "podmesh_raft_last_index", "The last index of the Raft log.",
             raft?.lastIndex ?? 0)

@@ -7,6 +7,7 @@ import HostNetwork
 import HostSystem
 import Identity
 import Kubelet
+import Liveness
 import NIOConcurrencyHelpers
 import NodeConfiguration
 import NodeMetrics
@@ -65,22 +66,23 @@ extension DaemonShell {
     }
 
     private var diskProblems: [HostProblem] {
-        guard let raft = core.raftCore else { return [] }
+        guard let raft = liveness.status.raft else { return [] }
         if raft.hasDiskFailed {
-            let cause: ShellError.Code? = walError.withLockedValue { $0?.code }
+            let cause: ShellError.Code? = liveness.walError.withLockedValue { $0?.code }
             return [
                 HostProblem(
                     "cannot write the WAL: \(cause?.rawValue ?? "its compaction fails")",
                     fix: "free space or repair the disk; the daemon retries by itself")
             ]
         }
-        guard raft.diskDelay(at: .now) > .seconds(3) else { return [] }
+        guard let start = raft.writeStartedAt, Instant.now - start > .seconds(3) else { return [] }
         return [HostProblem("the disk of the WAL is stalled", fix: "see dmesg and the disk's load")]
     }
 
     /// A voter's disk holds up every write to the API. An SSD takes a few milliseconds.
     private var slowDisk: [HostProblem] {
-        guard !configuration.raft.neverVote, let usual = metrics.usualSyncDuration,
+        guard !configuration.raft.neverVote,
+            let usual = liveness.metrics.withLockedValue({ $0.usualSyncDuration }),
             usual > .milliseconds(50)
         else { return [] }
         return [
@@ -101,8 +103,8 @@ extension DaemonShell {
     }
 
     private var quorumProblems: [HostProblem] {
-        guard core.raftCore?.leader == nil else { return [] }
-        let voters: [MachineName] = core.raftCore?.membership.voters ?? []
+        guard liveness.status.raft?.leader == nil else { return [] }
+        let voters: [MachineName] = liveness.status.raft?.membership.voters ?? []
         let names: String = voters.map(\.text).joined(separator: ", ")
         let fix: String
         if voters.isEmpty {

@@ -55,7 +55,7 @@ extension DaemonShell {
             if let certificate = try? GossipCertificate(decoding: body ?? []),
                 certificate.name == name
             {
-                sealer.learn(certificate, at: .now)
+                liveness.learn(certificate)
             }
             deliver(.workerProbed(name, address: address, isThere: body != nil))
         }

@@ -11,6 +11,7 @@ import HostNetwork
 import HostSystem
 import Identity
 import Kubelet
+import Liveness
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -23,13 +24,12 @@ import PeerTransport
 import Raft
 import Services
 import Store
-import Wire
 
 /// Runs one machine's ``DaemonCore``: what happens goes in as inputs, what the core wants comes
 /// out as effects and is performed. It decides nothing.
 ///
-/// An actor on a NIO event loop: sockets, links and the timer live on the same loop and enter
-/// without a hop. No method that touches the core suspends, so a step is never interleaved.
+/// An actor on a NIO event loop, the state loop. No method that touches the core suspends, so a
+/// step is never interleaved.
 actor DaemonShell {
     nonisolated let eventLoop: any EventLoop
     nonisolated var unownedExecutor: UnownedSerialExecutor {
@@ -38,10 +38,8 @@ actor DaemonShell {
     nonisolated let logger: Logger
 
     var core: DaemonCore
-    var sealer: DatagramSealer
+    nonisolated let liveness: LivenessShell
     let log: LogDirectory
-    /// Why a write of the WAL last failed.
-    nonisolated let walError: NIOLockedValueBox<ShellError?> = NIOLockedValueBox(nil)
     let runtime: RuntimeClient
     nonisolated let listLog: ProblemLog
     nonisolated let viewFile: ViewFile
@@ -58,13 +56,11 @@ actor DaemonShell {
     let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
     nonisolated let webhooks = WebhookClient()
     nonisolated let frontProxy = FrontProxy()
-    var podGuard: PodGuard
-    var mountGuard: MountGuard
     let peersFile: PeersFile
     /// What the DNS server answers from, on a thread of its own.
     let zone: NIOLockedValueBox<DNSZone>
     nonisolated let dns: NodeDNS
-    var datagrams: DatagramSocket?
+    /// The outgoing links of the feed; all others are the liveness shell's.
     var links: PeerLinks?
     var front: APIFront?
     /// Writes the audit log; nil when there is none.
@@ -85,7 +81,6 @@ actor DaemonShell {
     var identityTickets = TicketCounter()
     var identityAnswers: [Ticket: @Sendable (isolated DaemonShell, StatusError?) -> Void] = [:]
     var isRemoved = false
-    var metrics = ShellMetrics()
     let runtimeMeter: NIOLockedValueBox<RuntimeMeter> = NIOLockedValueBox(RuntimeMeter())
     var gossipHistory: GossipHistory = GossipHistory()
     var gossipWatchCount: Int = 0
@@ -114,16 +109,15 @@ actor DaemonShell {
     private var outbox = Outbox<DaemonEffect>()
     /// Inputs of this turn of the loop; one step takes them all.
     private var inbox: [DaemonInput] = []
-    private var isTurnDue = false
-    private var pacer: TurnPacer?
+    private var clock: TurnClock?
+    /// What this turn wants of the liveness core.
+    var requests: [LivenessRequest] = []
     /// What other threads hand in.
     private nonisolated let mail = NIOLockedValueBox<[Mail]>([])
     /// What the watches are told in this turn.
     var watchPieces = WatchPieces()
     /// Nil unless the daemon was started by a benchmark: store calls bypass the API.
     var calls: CallTable?
-    private var timer: Scheduled<Void>?
-    private var armedAt: Instant?
     private var wallClock: WallClockSampler = WallClockSampler()
     private var publishedView: UInt64?
     private var signalledView: UInt64 = 0
@@ -149,7 +143,7 @@ actor DaemonShell {
 
     init(
         configuration: MachineConfiguration, identity: Identity, core: DaemonCore,
-        sealer: DatagramSealer, log: LogDirectory, runtime: RuntimeClient,
+        liveness: LivenessShell, log: LogDirectory, runtime: RuntimeClient,
         network: MachineNetwork, eventLoop: any EventLoop, logger: Logger
     ) {
         self.configuration = configuration
@@ -161,15 +155,11 @@ actor DaemonShell {
         vaultKey = identity.vaultKey
         trust = identity.trust
         self.core = core
-        self.sealer = sealer
+        self.liveness = liveness
         self.log = log
         self.runtime = runtime
         self.network = network
         arp = ARPResponder(logger: logger)
-        podGuard = PodGuard(dataDirectory: configuration.dataDirectory, logger: logger)
-        mountGuard = MountGuard(
-            dataDirectory: configuration.dataDirectory,
-            device: configuration.fencing.watchdogDevice, logger: logger)
         peersFile = PeersFile(dataDirectory: configuration.dataDirectory)
         zone = NIOLockedValueBox(core.services.zone)
         dns = NodeDNS(configuration: configuration, zone: zone, logger: logger)
@@ -186,19 +176,30 @@ actor DaemonShell {
 
     /// Connects the parts that need the shell to exist before they do.
     func attach(
-        datagrams: NIOLoopBound<DatagramSocket>, links: NIOLoopBound<PeerLinks>,
         front: APIFront, streams: ContainerStreams, auditor: Auditor?,
         pacer: NIOLoopBound<TurnPacer>
     ) {
-        self.pacer = pacer.value
+        clock = TurnClock(pacer.value, on: eventLoop) {
+            self.assumeIsolated { $0.turn() }
+        } onDeadline: {
+            self.assumeIsolated { $0.receive(.wake) }
+        }
         self.auditor = auditor
         scanThreads.start()
         publishView()
-        self.datagrams = datagrams.value
-        self.links = links.value
+        links = PeerLinks(eventLoop: eventLoop, trust: trust)
         self.front = front
         self.streams = streams
         onTrustChanged()
+        clock?.requestTurn()
+    }
+
+    nonisolated var asStateLoop: LivenessShell.StateLoop {
+        LivenessShell.StateLoop { [self] in
+            eventLoop.execute { self.assumeIsolated { $0.clock?.requestTurn() } }
+        } call: { [self] frame, sender, channel in
+            deliver([.call(frame, sender, channel)])
+        }
     }
 
     /// What another thread hands in.
@@ -207,6 +208,8 @@ actor DaemonShell {
         case request(APIInput)
         /// A request that awaits a barrier.
         case read(APIInput)
+        /// An encoded ``StoreCall``.
+        case call([UInt8], MachineName, any Channel)
     }
 
     /// Hands an input in from any thread.
@@ -237,6 +240,7 @@ actor DaemonShell {
             case .input(let input): receive(input)
             case .request(let input): accept(input)
             case .read(let input): if !waitingReads.add(input) { accept(input) }
+            case .call(let frame, let sender, let channel): accept(frame, from: sender, on: channel)
             }
         }
         if let barrier = waitingReads.close() { receive(barrier) }
@@ -246,13 +250,7 @@ actor DaemonShell {
     /// the sockets have been read, and its effects are performed in order.
     func receive(_ input: DaemonInput) {
         inbox.append(input)
-        guard !isTurnDue else { return }
-        isTurnDue = true
-        if let pacer {
-            pacer.schedule { self.assumeIsolated { $0.turn() } }
-        } else {
-            eventLoop.execute { self.assumeIsolated { $0.turn() } }
-        }
+        clock?.requestTurn()
     }
 
     private func turn() {
@@ -260,12 +258,9 @@ actor DaemonShell {
         let wall: WallTime = .now
         let now = Instant.now
         if wallClock.sample(wall, at: now) { core.step(.wallTime(wall), at: now, into: &outbox) }
-        let inputs = inbox
+        let (news, hasMore): ([LivenessNews], Bool) = liveness.takeNews()
+        let inputs: [DaemonInput] = news.map(DaemonInput.liveness) + inbox
         inbox.removeAll(keepingCapacity: true)
-        isTurnDue = false
-        for case .persisted(let persistence) in inputs {
-            metrics.didPersist(persistence, at: now)
-        }
         core.answer(inputs, at: now, into: &outbox)
         performEffects()
         core.settle(at: now, into: &outbox)
@@ -274,8 +269,8 @@ actor DaemonShell {
             replicatedStorage.wakeup.signal()
             backups.wakeup.signal()
         }
-        arm(at: now)
-        pacer?.noteTurn(from: now, to: .now)
+        if hasMore { clock?.requestTurn() }
+        clock?.endTurn(from: now, deadline: core.deadline)
     }
 
     private func performEffects() {
@@ -284,6 +279,7 @@ actor DaemonShell {
         var effects = outbox.take()
         for effect in effects { perform(effect) }
         outbox.recycle(&effects)
+        if !requests.isEmpty { liveness.post(exchange(&requests, with: [])) }
         watchPieces.send()
         links?.flush()
         calls?.flush()
@@ -295,60 +291,15 @@ actor DaemonShell {
         view.withLockedValue { $0 = newest }
     }
 
-    private func arm(at now: Instant) {
-        guard let deadline = core.deadline else { return }
-        if let armedAt, armedAt <= deadline { return }
-        timer?.cancel()
-        armedAt = deadline
-        let delay = max(0, (deadline - now).nanoseconds)
-        timer = eventLoop.scheduleTask(in: .nanoseconds(delay)) {
-            self.assumeIsolated { $0.wake() }
-        }
+    private func accept(_ frame: [UInt8], from sender: MachineName, on channel: any Channel) {
+        guard let (call, number) = try? StoreCallCodec.decodeCall(frame),
+            let ticket = calls?.begin(number, on: channel)
+        else { return liveness.reject("a raw store call", from: sender, on: channel) }
+        receive(.call(ticket, call))
     }
 
-    private func wake() {
-        armedAt = nil
-        let now = Instant.now
-        // Most deadlines have moved on by then, as that of an election does with each heartbeat.
-        guard let deadline = core.deadline, deadline <= now else { return arm(at: now) }
-        receive(.wake)
-    }
-
-    // MARK: The mesh and the links
-
-    /// A datagram as it came off the socket; one that does not open is counted and dropped.
-    func receiveDatagram(_ bytes: [UInt8], from source: PeerAddress) {
-        guard let opened = sealer.open(bytes, at: .now), !opened.payload.isEmpty else { return }
-        receive(
-            opened.isFromWorker
-                ? .workerGossip(from: opened.sender, address: source, payload: opened.payload)
-                : .datagram(from: opened.sender, address: source, payload: opened.payload))
-    }
-
-    func receive(_ message: PeerMessage, from sender: MachineName, on channel: any Channel) {
-        switch message {
-        case .raft(let message): receive(.raft(from: sender, message))
-        case .state(let payload): receive(.state(from: sender, payload: payload))
-        case .feed(let frame): receive(.feed(from: sender, isWorker: false, frame: frame))
-        case .workerFeed(let frame): receive(.feed(from: sender, isWorker: true, frame: frame))
-        case .workerState(let payload):
-            receive(.workerGossip(from: sender, address: nil, payload: payload))
-        case .storeCall(let frame):
-            guard let (call, number) = try? StoreCallCodec.decodeCall(frame),
-                let ticket = calls?.begin(number, on: channel)
-            else { return reject("a raw store call", from: sender, on: channel) }
-            receive(.call(ticket, call))
-        case .malformed:
-            logger.warning("dropped a malformed frame", metadata: ["peer": "\(sender)"])
-        case .corrupt(let error): reject("a corrupt append (\(error))", from: sender, on: channel)
-        }
-    }
-
-    private func reject(_ frame: String, from sender: MachineName, on channel: any Channel) {
-        logger.warning(
-            "rejected \(frame) and closed the connection", metadata: ["peer": "\(sender)"])
-        channel.close(promise: nil)
-    }
+    /// A copy, to read from.
+    nonisolated var sealer: DatagramSealer { liveness.sealer.withLockedValue { $0 } }
 
     /// For routes that a worker does not serve.
     var server: ServerCore {
@@ -359,13 +310,6 @@ actor DaemonShell {
     }
 
     func acceptStoreCalls() { calls = CallTable() }
-
-    /// Knows a peer before the mesh does: from the join answer or from the disk.
-    func learn(_ seeds: [GossipSeed]) {
-        for seed in seeds {
-            if let certificate = seed.certificate { sealer.learn(certificate, at: .now) }
-        }
-    }
 
     /// Calls back when this machine must end because the cluster has removed it, or because its
     /// name is another's; at once if that is known already.

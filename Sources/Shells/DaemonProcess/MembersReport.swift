@@ -11,21 +11,26 @@ import StoreViews
 /// What `podmesh members --output json` shows: a list of objects whose members
 /// `docs/reference/cli.md` documents. Members may be added; none changes its meaning.
 struct MembersReport {
-    let core: DaemonCore
-    let now: Instant
-    let traffic: (MachineName) -> PeerTraffic
+    private let core: DaemonCore
+    private let status: LivenessShell.Status
+    private let sealer: DatagramSealer
+    private let now: Instant
+
+    init(_ shell: isolated DaemonShell, at now: Instant) {
+        (core, status, sealer, self.now) = (shell.core, shell.liveness.status, shell.sealer, now)
+    }
 
     var json: JSON {
-        let servers: [MachineName] = core.raftCore?.membership.members ?? []
-        let names = Set(core.gossip.sortedMembers.map(\.name) + servers)
+        let servers: [MachineName] = status.raft?.membership.members ?? []
+        let names = Set(status.gossip.sortedMembers.map(\.name) + servers)
         return .array(names.sorted().map(member))
     }
 
     private func member(_ name: MachineName) -> JSON {
         let isSelf = name == core.configuration.name
-        let known = isSelf ? core.gossip.local : core.gossip[name]
-        let traffic = traffic(name)
-        let contact = core.gossip.contact(name)
+        let known = isSelf ? status.gossip.local : status.gossip[name]
+        let traffic = sealer.traffic(of: name)
+        let contact = status.gossip.contact(name)
         let record = core.identities.records[name]
         return [
             "name": .string(name.text),
@@ -36,7 +41,7 @@ struct MembersReport {
             "neverVote": .bool(known?.neverVotes ?? false),
             "incarnation": known.map { .integer(Int64(clamping: $0.incarnation)) } ?? .null,
             "isSelf": .bool(isSelf),
-            "localHealth": (isSelf ? core.gossip.healthScore : contact?.health)
+            "localHealth": (isSelf ? status.gossip.healthScore : contact?.health)
                 .map { .integer(Int64($0)) } ?? .null,
             "roundTripMilliseconds": contact?.roundTrip.map { .number($0.seconds * 1_000) }
                 ?? .null,
@@ -64,10 +69,10 @@ struct MembersReport {
     private func role(of name: MachineName) -> String {
         if core.identities.worker(name) != nil { return "worker" }
         // A worker does not know who votes.
-        guard let membership = core.raftCore?.membership else {
+        guard let membership = status.raft?.membership else {
             return core.identities.isRemoved(name) ? "" : "server"
         }
-        if name == core.raftCore?.leader { return "leader" }
+        if name == status.raft?.leader { return "leader" }
         if membership.voters.contains(name) { return "voter" }
         return membership.learners.contains(name) ? "learner" : ""
     }

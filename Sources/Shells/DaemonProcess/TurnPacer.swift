@@ -3,7 +3,7 @@ import HostSystem
 package import NIOCore
 import NIOPosix
 
-/// Makes a busy daemon loop read its sockets.
+/// Makes a busy loop read its sockets.
 ///
 /// A NIO event loop polls for I/O only once its task queue is empty. Under load the disk and the
 /// runtime queue a task during every turn, so probes and heartbeats would lie unread for as long

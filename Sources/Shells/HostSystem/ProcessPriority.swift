@@ -28,12 +28,12 @@ package enum ProcessPriority {
         attempt("locked memory", lockMemory)
     }
 
-    /// Doubles the nice value of the calling thread, which answers probes and heartbeats. A hundred
-    /// Pods that stop at once are a hundred runnable processes, and they outweigh nice -10.
-    package static func raiseLoop(niceness: Int) {
+    /// Gives the calling thread a priority above the daemon's. A hundred Pods that stop at once are
+    /// a hundred runnable processes, and they outweigh nice -10.
+    package static func raiseThread(to niceness: Int) {
         guard niceness < 0 else { return }
         // The kernel clamps the value, and `raise` has logged a missing capability.
-        setpriority(threadScope, 0, Int32(2 * niceness))
+        setpriority(threadScope, 0, Int32(niceness))
     }
 
     /// On Linux each thread has its own; new threads and child processes inherit it.

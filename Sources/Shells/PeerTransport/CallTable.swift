@@ -1,6 +1,6 @@
 package import Base
 package import NIOCore
-package import Wire
+package import Store
 
 /// The calls to the Store that came over links and wait for their answers, and the answers of
 /// this turn of the loop. Confined to the daemon's event loop.

@@ -1,6 +1,7 @@
 package import Base
 import LogCompression
 package import Raft
+import Store
 import Wire
 
 /// What a frame from another node holds.

@@ -11,6 +11,7 @@ import NodeConfiguration
 import NodeSetup
 import Objects
 import PKI
+import Store
 
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

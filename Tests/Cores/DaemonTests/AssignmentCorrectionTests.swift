@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Daemon
 import Gossip
+import Liveness
 import Testing
 
 /// The leader answers for what the assignment table says, whenever a row reaches it.
@@ -14,7 +15,7 @@ import Testing
             key: key, revision: 1, value: .pod(PodAssignment(uid: "1", node: peer)))
         let message = GossipDatagram(.state, rumors: [.assignment(row)])
         machine.give(.state(from: peer, payload: GossipCodec.encode(message)))
-        #expect(machine.core.gossip.table[key]?.value == .tombstone)
+        #expect(machine.core.assignments[key]?.value == .tombstone)
     }
 
     @Test func `a Pod that waits for a machine has no row`() throws {
@@ -25,6 +26,6 @@ import Testing
             """
         let ticket = machine.request(.post, "/api/v1/namespaces/default/pods", body: pod)
         #expect(machine.responses[ticket]?.code == 201)
-        #expect(machine.core.gossip.table[.pod("default", "waits")] == nil)
+        #expect(machine.core.assignments[.pod("default", "waits")] == nil)
     }
 }

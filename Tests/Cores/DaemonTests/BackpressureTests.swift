@@ -45,7 +45,7 @@ import Testing
         node.request(.post, "/apis/apps/v1/namespaces/default/replicasets", body: set)
         node.isDiskAnswering = false
         for _ in 0..<10 { node.wake(after: .milliseconds(1)) }
-        #expect(node.core.raft.lastIndex - node.core.store.appliedIndex == 32)
+        #expect(node.raft.lastIndex - node.core.store.appliedIndex == 32)
         #expect(try #require(node.core.deadline) > node.now)
         node.answerDisk()
         for _ in 0..<100 { node.wake(after: .milliseconds(1)) }

@@ -1,5 +1,4 @@
 import Daemon
-import Raft
 
 extension DaemonCore {
     var asServer: ServerCore {
@@ -7,6 +6,5 @@ extension DaemonCore {
         return server
     }
 
-    var raft: RaftCore { asServer.raft }
     var warningCounts: [String: UInt64] { asServer.warningCounts }
 }

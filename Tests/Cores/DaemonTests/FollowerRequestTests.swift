@@ -1,6 +1,7 @@
 import APIServer
 import Base
 import Daemon
+import Liveness
 import Raft
 import Store
 import Testing
@@ -22,7 +23,7 @@ import Testing
             machine.request(
                 .post, FollowerRequestTests.path, body: OneMachine.configMap("map"))
             leader = try #require(MachineName("machine-2"))
-            term = machine.core.raft.term + 1
+            term = machine.raft.term + 1
         }
 
         /// The machine learns of the leader, by the mesh and by the log.
@@ -64,14 +65,14 @@ import Testing
 
         /// The leader has committed these commands.
         mutating func commit(_ commands: [[UInt8]]) throws {
-            let last = machine.core.raft.lastIndex
+            let last = machine.raft.lastIndex
             let entries = commands.enumerated().map { offset, command in
                 RaftEntry(
                     index: last + 1 + UInt64(offset), term: term, payload: .command(command))
             }
             let append = RaftAppend(
                 term: term, previousIndex: last,
-                previousTerm: try #require(machine.core.raft.entry(at: last)).term,
+                previousTerm: try #require(machine.raft.entry(at: last)).term,
                 entries: entries, commit: last + UInt64(commands.count))
             machine.give(.raft(from: leader, .append(append)))
         }
@@ -132,18 +133,18 @@ import Testing
                 """#)
         let voter = try pair.machine.restartAndWinElection()
         for _ in 0..<5 {
-            let match = pair.machine.core.raft.lastIndex
+            let match = pair.machine.raft.lastIndex
             pair.machine.give(.raft(from: voter, .appendResponse(term: 2, match: match)))
         }
         // Up to the last moment in which it leads without an answer.
         var ahead = pair.machine
-        for _ in 0..<1_000 where ahead.core.raft.role == .leader {
+        for _ in 0..<1_000 where ahead.raft.role == .leader {
             pair.machine = ahead
             ahead.wake(after: .milliseconds(10))
         }
         // It sleeps until it is also time to give up on machines of which it never heard.
         pair.machine.wake(after: pair.machine.core.configuration.limits.unheardAfter)
-        try #require(pair.machine.core.raft.role != .leader)
+        try #require(pair.machine.raft.role != .leader)
         pair.term = 3
         pair.follow()
         pair.machine.wake(after: .milliseconds(200))

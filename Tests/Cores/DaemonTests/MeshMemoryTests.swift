@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Gossip
+import Liveness
 import Raft
 import Testing
 
@@ -15,7 +16,7 @@ import Testing
         machine.give(
             .datagram(from: peer, address: address, payload: GossipCodec.encode(message)))
         for _ in 0..<200 { machine.wake(after: .milliseconds(20)) }
-        #expect(machine.core.raft.membership.learners == [peer])
+        #expect(machine.raft.membership.learners == [peer])
         #expect(machine.core.gossip[peer]?.status == .failed)
         for _ in 0..<3 { machine.wake(after: .minutes(1)) }
         #expect(machine.core.gossip[peer]?.status == .failed)

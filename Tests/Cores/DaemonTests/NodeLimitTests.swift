@@ -5,6 +5,7 @@ import Daemon
 import Gossip
 import Identity
 import JSON
+import Liveness
 import Objects
 import Raft
 import Store
@@ -52,15 +53,15 @@ import Testing
         for _ in 0..<10 { machine.wake(after: .milliseconds(20)) }
         machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-2"}}"#)
         try meet(2, isOld: true, on: &machine)
-        #expect(machine.core.raft.membership.learners.isEmpty)
+        #expect(machine.raft.membership.learners.isEmpty)
         #expect(machine.core.warningCounts["VersionTooOld"] != nil)
         let list = machine.request(.get, "/api/v1/events")
         let events = String(decoding: machine.responses[list]?.body ?? [], as: UTF8.self)
         #expect(events.contains("upgrade through 0.17.0"))
         try meet(3, isOld: false, on: &machine)
-        #expect(machine.core.raft.membership.learners == [try name(3)])
+        #expect(machine.raft.membership.learners == [try name(3)])
         try meet(2, isOld: false, on: &machine)
-        #expect(Set(machine.core.raft.membership.learners) == [try name(2), try name(3)])
+        #expect(Set(machine.raft.membership.learners) == [try name(2), try name(3)])
     }
 
     @Test func `a cluster with an old member keeps it, and takes its old servers back`() throws {
@@ -69,7 +70,7 @@ import Testing
         try meet(2, isOld: true, incarnation: 3, on: &machine)
         #expect(machine.core.gossip[try name(2)]?.isTooOld == true)
         try meet(3, isOld: true, on: &machine)
-        #expect(machine.core.raft.membership.learners == [try name(2), try name(3)])
+        #expect(machine.raft.membership.learners == [try name(2), try name(3)])
     }
 
     @Test func `a node sends the tags by which 0.17.0 knows that it is not old`() throws {
@@ -82,7 +83,7 @@ import Testing
         try meet(2, isOld: false, on: &machine)
         machine.request(.post, "/api/v1/nodes", body: #"{"metadata":{"name":"machine-3"}}"#)
         try meet(3, isOld: false, on: &machine)
-        #expect(machine.core.raft.membership.learners == [try name(2)])
+        #expect(machine.raft.membership.learners == [try name(2)])
         #expect(machine.core.warningCounts["NodeLimitReached"] == 1)
     }
 

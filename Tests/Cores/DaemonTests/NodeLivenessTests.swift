@@ -29,7 +29,11 @@ import Testing
     }
 
     private mutating func wake(at seconds: Int64) -> [NodeLiveness.Effect] {
-        liveness.wake(machine.core.raft, nodes: { [name] in [name] }, at: Self.at(seconds))
+        let survey = machine.raft.survey(at: Self.at(seconds))
+        return liveness.wake(survey) { [name] in [name] }.flatMap { effect in
+            guard case .shun(let name, let ticket) = effect else { return [effect] }
+            return liveness.onShunned(name, ticket, contact: survey.contact(of: name))
+        }
     }
 
     @Test mutating func `a new leader knows since when a node has been failed`() {
@@ -43,15 +47,30 @@ import Testing
     @Test mutating func `a daemon that said goodbye fails after 30 s`() {
         _ = liveness.beginLeading(at: .zero)
         #expect(hear(.left, at: 1) == [.changed(name, .left, since: Self.at(1))])
-        #expect(wake(at: 30) == [.shun(name, contact: machine.core.raft.contact(of: name))])
+        #expect(wake(at: 30) == [.shunned(name, contact: machine.raft.contact(of: name))])
         #expect(wake(at: 31) == [.changed(name, .failed, since: Self.at(31))])
     }
 
     @Test mutating func `a node with a longer lease is waited for`() {
         _ = liveness.beginLeading(at: .zero)
         _ = hear(.failed, at: 1, lease: "23000")
-        let contact = machine.core.raft.contact(of: name) + .seconds(17)
-        #expect(wake(at: 10) == [.shun(name, contact: contact)])
+        let contact = machine.raft.contact(of: name) + .seconds(17)
+        #expect(wake(at: 10) == [.shunned(name, contact: contact)])
+    }
+
+    @Test mutating func `the contact of an earlier shunning counts for nothing`() throws {
+        _ = liveness.beginLeading(at: .zero)
+        _ = hear(.failed, at: 1)
+        let first = liveness.wake(machine.raft.survey(at: Self.at(10))) { [] }
+        guard case .shun(_, let ticket) = try #require(first.last) else {
+            throw CancellationError()
+        }
+        _ = hear(.alive, at: 11)
+        _ = liveness.readmit(name, lastHeard: Self.at(11), at: Self.at(11))
+        #expect(liveness.onShunned(name, ticket, contact: .zero) == [])
+        _ = hear(.failed, at: 12)
+        #expect(wake(at: 20).count == 1)
+        #expect(liveness.onShunned(name, ticket, contact: .zero) == [])
     }
 
     @Test mutating func `a Node that gossip never mentioned fails, until it is readmitted`() {

@@ -7,6 +7,7 @@ import Gossip
 import Identity
 import JSON
 import Kubelet
+import Liveness
 import Objects
 import PodRoutes
 import Raft
@@ -17,7 +18,9 @@ import Wire
 
 /// A cluster of one machine, whose disk answers when the test lets it.
 struct OneMachine {
-    var core: DaemonCore
+    private var cores: BothCores
+    var core: DaemonCore { cores.state }
+    var raft: RaftCore { cores.raft }
     var now = Instant.zero
     /// What the disk was asked for and has not answered.
     private(set) var unanswered: [RaftPersistence] = []
@@ -88,16 +91,14 @@ struct OneMachine {
         let records = isNew ? RaftRestoredState.bootstrapRecords(voter: name) : []
         let snapshot = RaftSnapshotMetadata(
             index: store.appliedIndex, term: 1, membership: RaftMembership(voters: [name]))
-        core = DaemonCore(
-            configuration: configuration,
-            restored: try RaftRestoredState.replay(
-                records: records, snapshot: isNew ? nil : snapshot),
-            store: store, random: Random(seed: 1), now: .zero,
+        cores = BothCores(
+            configuration,
+            try RaftRestoredState.replay(records: records, snapshot: isNew ? nil : snapshot), store,
             wallTime: WallTime(seconds: 1_700_000_000))
         give(.start(seeds: []))
         guard isLeading else { return }
         for _ in 0..<400
-        where core.raft.role != .leader || core.store.snapshot[Self.defaultNamespace] == nil {
+        where raft.role != .leader || core.store.snapshot[Self.defaultNamespace] == nil {
             wake(after: .milliseconds(20))
         }
         try #require(core.store.snapshot[Self.defaultNamespace] != nil)
@@ -115,12 +116,10 @@ struct OneMachine {
         }
         let snapshot = RaftSnapshotMetadata(
             index: store.appliedIndex, term: 1, membership: RaftMembership(voters: voters))
-        core = DaemonCore(
-            configuration: core.configuration,
-            restored: RaftRestoredState(
-                hardState: RaftHardState(term: 1), snapshot: snapshot, entries: []),
-            store: store, random: Random(seed: 2), now: now,
-            wallTime: WallTime(seconds: 1_700_000_000))
+        cores = BothCores(
+            core.configuration,
+            RaftRestoredState(hardState: RaftHardState(term: 1), snapshot: snapshot, entries: []),
+            store, seed: 2, now: now, wallTime: WallTime(seconds: 1_700_000_000))
         (proxy, areRulesProvisional) = (nil, nil)
         give(.start(seeds: []))
     }
@@ -131,10 +130,10 @@ struct OneMachine {
     mutating func restartAndWinElection() throws -> MachineName {
         try restartAlone(holding: core.store)
         let other = try #require(MachineName("machine-2"))
-        for _ in 0..<100 where core.raft.role == .follower { wake(after: .milliseconds(100)) }
+        for _ in 0..<100 where raft.role == .follower { wake(after: .milliseconds(100)) }
         give(.raft(from: other, .preVoteResponse(term: 2, isGranted: true)))
         give(.raft(from: other, .voteResponse(term: 2, isGranted: true)))
-        try #require(core.raft.role == .leader)
+        try #require(raft.role == .leader)
         return other
     }
 
@@ -150,23 +149,21 @@ struct OneMachine {
 
     /// Another voter answers the newest round of heartbeats.
     mutating func answerHeartbeat(from voter: MachineName) {
-        give(.raft(from: voter, .heartbeatResponse(term: core.raft.term, round: round)))
+        give(.raft(from: voter, .heartbeatResponse(term: raft.term, round: round)))
     }
 
-    mutating func give(_ input: DaemonInput) {
-        var inputs = [input]
-        while !inputs.isEmpty {
-            var out = Outbox<DaemonEffect>()
-            for input in inputs { core.step(input, at: now, into: &out) }
-            inputs = []
-            for effect in out.take() {
+    mutating func give(_ input: DaemonInput) { give([input], []) }
+
+    mutating func give(_ input: LivenessInput) { give([], [input]) }
+
+    private mutating func give(_ inputs: [DaemonInput], _ forLiveness: [LivenessInput]) {
+        var (inputs, forLiveness) = (inputs, forLiveness)
+        while !inputs.isEmpty || !forLiveness.isEmpty {
+            cores.step(liveness: exchange(&forLiveness, with: []), at: now)
+            for input in exchange(&inputs, with: []) { cores.step(state: [input], at: now) }
+            for effect in cores.livenessEffects.take() { forLiveness += perform(effect) }
+            for effect in cores.stateEffects.take() {
                 switch effect {
-                case .persist(let persist):
-                    unanswered.append(persist.persistence)
-                    if isDiskAnswering { inputs += takeAnswers() }
-                case .sendRaft(_, _, .forwardProposal(let origin, let command), _):
-                    forwarded.append((origin, command))
-                case .sendRaft(_, _, .heartbeat(_, _, let newest, _), _): round = newest
                 case .sendFeed(_, _, let frame):
                     feed += (try? FeedCodec.decodeServerMessage(frame.bytes)).map { [$0] } ?? []
                 case .respond(let ticket, let response): responses[ticket] = response
@@ -200,6 +197,19 @@ struct OneMachine {
         }
     }
 
+    private mutating func perform(_ effect: LivenessEffect) -> [LivenessInput] {
+        switch effect {
+        case .persist(let persist):
+            unanswered.append(persist.persistence)
+            if isDiskAnswering { return takeAnswers() }
+        case .sendRaft(_, _, .forwardProposal(let origin, let command), _):
+            forwarded.append((origin, command))
+        case .sendRaft(_, _, .heartbeat(_, _, let newest, _), _): round = newest
+        default: break
+        }
+        return []
+    }
+
     /// Lets the kubelet list an empty runtime.
     mutating func startRuntime() {
         isRuntimeUp = true
@@ -222,9 +232,9 @@ struct OneMachine {
         for input in takeAnswers() { give(input) }
     }
 
-    private mutating func takeAnswers() -> [DaemonInput] {
+    private mutating func takeAnswers() -> [LivenessInput] {
         defer { unanswered = [] }
-        return unanswered.map { .persisted($0) }
+        return unanswered.map { .disk(.persisted(upTo: $0)) }
     }
 
     /// The oldest scan is done.
@@ -242,7 +252,7 @@ struct OneMachine {
 
     mutating func wake(after span: Span) {
         now = now + span
-        give(.wake)
+        give([.wake], [.wake])
     }
 
     /// Sends a request; of an administrator, unless a user is named.

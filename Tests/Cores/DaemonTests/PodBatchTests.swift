@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Daemon
 import Kubelet
+import Liveness
 import Objects
 import Raft
 import Testing
@@ -21,11 +22,11 @@ import Testing
         }
         leader.request(.delete, path + "/brief", query: "gracePeriodSeconds=0")
         // The node has fallen behind, and hears all of that from a new leader in one message.
-        let (known, last) = (machine.core.raft.lastIndex, leader.core.raft.lastIndex)
-        let term = machine.core.raft.term
+        let (known, last) = (machine.raft.lastIndex, leader.raft.lastIndex)
+        let term = machine.raft.term
         let append = RaftAppend(
             term: term + 1, previousIndex: known, previousTerm: term,
-            entries: (known + 1...last).compactMap { leader.core.raft.entry(at: $0) }, commit: last)
+            entries: (known + 1...last).compactMap { leader.raft.entry(at: $0) }, commit: last)
         machine.give(.raft(from: try #require(MachineName("machine-2")), .append(append)))
         #expect(
             machine.core.kubelet.hasPod(ObjectKey(.pods, namespace: "default", name: "lasting")))

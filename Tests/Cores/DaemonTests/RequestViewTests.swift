@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Daemon
 import JSON
+import Liveness
 import Raft
 import Store
 import Testing
@@ -149,7 +150,7 @@ struct RequestViewTests {
         var machine = try OneMachine()
         machine.wake(after: .milliseconds(50))
         let leader = try #require(MachineName("machine-2"))
-        let term = machine.core.raft.term + 1
+        let term = machine.raft.term + 1
         machine.give(.raft(from: leader, .heartbeat(term: term, commit: 0, round: 1)))
         #expect(!Self.isDecided("", machine))
         #expect(Self.isDecided("resourceVersion=0", machine), "what may be old")
@@ -160,7 +161,7 @@ struct RequestViewTests {
         var machine = try OneMachine()
         let other = try machine.restartAndWinElection()
         #expect(throws: Failure.self) { try Self.create("a", Ticket(900), machine.core.view) }
-        let match = machine.core.raft.lastIndex
+        let match = machine.raft.lastIndex
         machine.give(.raft(from: other, .appendResponse(term: 2, match: match)))
         _ = try Self.create("a", Ticket(900), machine.core.view)
         for request in [
@@ -179,7 +180,7 @@ struct RequestViewTests {
     func barrier() throws {
         var machine = try OneMachine()
         let other = try machine.restartAndWinElection()
-        let match = machine.core.raft.lastIndex
+        let match = machine.raft.lastIndex
         machine.give(.raft(from: other, .appendResponse(term: 2, match: match)))
         machine.meet(other)
         #expect(!Self.isDecided("", machine))

@@ -4,11 +4,11 @@ import Control
 import Daemon
 import Gossip
 import Kubelet
+import Liveness
 import Raft
 import Services
 import Store
 import Testing
-import Wire
 
 @Suite struct StoreCallTests {
     private static let key = Key(group: "test.podmesh", resource: "values", name: "a")
@@ -34,11 +34,8 @@ import Wire
     @Test func `calls that arrive together share one write`() throws {
         var machine = try Machine()
         let calls = (1...100).map { DaemonInput.call(Ticket($0), Self.put([UInt8($0)])) }
-        let effects = machine.give(calls)
-        let persists = effects.compactMap { effect -> RaftPersist? in
-            if case .persist(let persist) = effect { persist } else { nil }
-        }
-        #expect(persists.map(\.entries.count) == [100])
+        _ = machine.give(calls)
+        #expect(machine.persists.map(\.entries.count) == [100])
         let answers = machine.sync().answers
         #expect(answers.map(\.ticket) == (1...100).map { Ticket($0) })
         #expect(machine.core.store.snapshot[Self.key]?.bytes == [100])
@@ -169,8 +166,11 @@ extension [DaemonEffect] {
 
 /// A daemon that is its cluster's only voter and leads it.
 private struct Machine {
-    var core: DaemonCore
+    private var cores: BothCores
+    var core: DaemonCore { cores.state }
     var now = Instant.zero
+    /// Those of the last step.
+    private(set) var persists: [RaftPersist] = []
     private var lastPersist = RaftPersistence(sequence: 0)
 
     init(pendingMax: Int = 4_096) throws {
@@ -189,26 +189,27 @@ private struct Machine {
         configuration.limits.pendingMax = pendingMax
         let restored = try RaftRestoredState.replay(
             records: RaftRestoredState.bootstrapRecords(voter: name), snapshot: nil)
-        core = DaemonCore(
-            configuration: configuration, restored: restored, store: StoreCore(),
-            random: Random(seed: 1), now: .zero, wallTime: WallTime(seconds: 1_000_000))
-        for _ in 0..<20 where core.raft.role != .leader {
-            now = max(now, core.deadline ?? now)
-            _ = give([.wake])
+        cores = BothCores(
+            configuration, restored, StoreCore(), wallTime: WallTime(seconds: 1_000_000))
+        for _ in 0..<20 where cores.raft.role != .leader {
+            now = max(now, cores.liveness.deadline ?? now)
+            _ = give([.wake], liveness: [.wake])
             _ = sync()
         }
         // What the controllers of a new cluster write comes to rest.
         for _ in 0..<20 { _ = sync() }
     }
 
-    mutating func give(_ inputs: [DaemonInput]) -> [DaemonEffect] {
-        var out = Outbox<DaemonEffect>()
-        core.step(inputs, at: now, into: &out)
-        let effects = out.take()
-        for case .persist(let persist) in effects { lastPersist = persist.persistence }
-        return effects
+    mutating func give(_ inputs: [DaemonInput], liveness: [LivenessInput] = []) -> [DaemonEffect] {
+        cores.step(state: inputs, liveness: liveness, at: now)
+        persists = []
+        for case .persist(let persist) in cores.livenessEffects.take() { persists.append(persist) }
+        lastPersist = persists.last?.persistence ?? lastPersist
+        return cores.stateEffects.take()
     }
 
     /// The disk has everything.
-    mutating func sync() -> [DaemonEffect] { give([.persisted(lastPersist)]) }
+    mutating func sync() -> [DaemonEffect] {
+        give([], liveness: [.disk(.persisted(upTo: lastPersist))])
+    }
 }

@@ -121,9 +121,9 @@ import Testing
             .post, path,
             body: #"{"metadata":{"name":"web"},"spec":{"ports":[{"port":80}]}}"#)
         let key = AssignmentKey.service("default", "web")
-        let row = try #require(machine.core.gossip.table[key])
+        let row = try #require(machine.core.assignments[key])
         #expect(row.value != .tombstone)
         machine.request(.delete, "\(path)/web")
-        #expect(machine.core.gossip.table[key]?.value == .tombstone)
+        #expect(machine.core.assignments[key]?.value == .tombstone)
     }
 }

@@ -6,6 +6,7 @@ import Gossip
 import Identity
 import JSON
 import Kubelet
+import Liveness
 import Objects
 import Raft
 import Store
@@ -356,13 +357,14 @@ import Wire
             server.wake(after: .milliseconds(100))
             #expect(server.holdsVirtualAddress)
         }
-        #expect(server.core.raft.membership.members == [server.core.configuration.name])
+        #expect(server.raft.membership.members == [server.core.configuration.name])
     }
 
     private mutating func pass(seconds: Int, tags: [String: String] = [:], renewing: Bool = true) {
         for _ in 0..<seconds * 10 {
             gossip(tags: tags)
-            if renewing { send(.lease(.response(stamp: incarnation))) }
+            let response = LeaseCodec.encode(.response(stamp: incarnation)).bytes
+            if renewing { server.give(.feed(from: edge, isWorker: true, frame: response)) }
             server.wake(after: .milliseconds(100))
         }
     }
@@ -422,10 +424,10 @@ import Wire
             GossipMember(name: edge, address: address, incarnation: 1, tags: tags), at: server.now)
         var contacts: [Instant] = []
         let later = server.now + .seconds(10)
-        for case .shun(edge, let contact) in liveness.wake(
-            server.core.raft, nodes: { [] }, at: later)
-        {
-            contacts.append(contact)
+        let survey = server.raft.survey(at: later)
+        for case .shun(edge, let ticket) in liveness.wake(survey, nodes: { [] }) {
+            let effects = liveness.onShunned(edge, ticket, contact: survey.contact(of: edge))
+            for case .shunned(edge, let contact) in effects { contacts.append(contact) }
         }
         #expect(contacts.map { ($0 - server.now).milliseconds / 60_000 } == [4])
     }

@@ -38,7 +38,7 @@ import Testing
             ])
         attach()
         setSockets([FakeDriver.socket: "1"])
-        world.send(.contact(.distantFuture))
+        world.contact(.distantFuture)
         world.run(for: .milliseconds(6))
         set(nodeKey, ["status", "volumesAttached"], [["name": "kubernetes.io/csi/disk.test^h1"]])
     }
@@ -192,11 +192,11 @@ import Testing
     }
 
     @Test func `nothing is staged from a stale view`() {
-        world.send(.contact(world.now))
+        world.contact(world.now)
         run(seconds: 10)
         start()
         #expect(takeCalls() == [])
-        world.send(.contact(world.now))
+        world.contact(world.now)
         run()
         #expect(running == 1)
     }
@@ -290,7 +290,7 @@ import Testing
         start()
         _ = takeCalls()
         world.restartDaemon()
-        world.send(.contact(.distantFuture))
+        world.contact(.distantFuture)
         run()
         #expect(takeCalls() == ["stage", "publish"] && published?.steps == [])
         #expect(world.starts.count == 1)
@@ -300,7 +300,7 @@ import Testing
         start()
         world.driver.sockets = [:]
         world.cutPower()
-        world.send(.contact(.distantFuture))
+        world.contact(.distantFuture)
         run(seconds: 30)
         #expect(running == 0 && messages("FailedMount").first?.contains("not found in") == true)
         setSockets([FakeDriver.socket: "2"])
@@ -335,13 +335,13 @@ import Testing
         world.apply(makeFencedPod(spec: spec()))
         run()
         _ = takeCalls()
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.hasAPI = false
         run(seconds: 5)
         #expect(takeCalls() == ["unpublish", "unstage"])
         run(seconds: 60)
         world.hasAPI = true
-        world.send(.contact(world.now))
+        world.contact(world.now)
         run(seconds: 1)
         #expect(takeCalls() == ["stage", "publish"] && running == 1)
     }

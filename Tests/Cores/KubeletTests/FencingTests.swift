@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Kubelet
+import Leases
 import Objects
 import Testing
 
@@ -17,10 +18,10 @@ import Testing
         world.apply(makeFencedPod())
         world.run(for: .seconds(2))
         #expect(running(world) == 0)
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
         #expect(running(world) == 1)
-        #expect(world.guarded.map(\.uid) == ["uid-web"])
+        #expect(world.guarded.map(\.id) == ["uid-web"])
         #expect(world.unguarded.isEmpty)
     }
 
@@ -28,7 +29,7 @@ import Testing
         let world = World()
         world.apply(makeFencedPod("db"))
         world.apply(makePod("web"))
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: Self.lease - .milliseconds(100))
         #expect(running(world) == 2)
         world.run(for: .milliseconds(200))
@@ -36,7 +37,7 @@ import Testing
         world.run(for: .minutes(1))
         #expect(world.pod("db")?.isReady == false)
         #expect(world.pod("web")?.isReady == true)
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(2))
         #expect(world.pod("db")?.isReady == true)
         #expect(world.status(of: "web", in: "db")?["restartCount"] == 1)
@@ -48,7 +49,7 @@ import Testing
         world.apply(makeFencedPod())
         var told: Set<Instant> = []
         for _ in 0..<100 {
-            world.send(.contact(world.now))
+            world.contact(world.now)
             world.run(for: .milliseconds(100))
             told.formUnion(world.guarded.map(\.end))
         }
@@ -72,7 +73,7 @@ import Testing
             toleration["tolerationSeconds"] = seconds
             world.apply(makeFencedPod(name, spec: ["tolerations": [toleration]]))
         }
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(20))
         #expect(running(world) == 2)
         world.run(for: .seconds(2))
@@ -83,14 +84,14 @@ import Testing
     @Test func aNewDaemonLeavesWhatRunsToTheGuardUntilItHasContact() {
         let world = World()
         world.apply(makeFencedPod())
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
         let guarded = world.guarded
         world.restartDaemon()
         world.run(for: .seconds(1))
         #expect(running(world) == 1)
         #expect(world.guarded == guarded, "it does not know better")
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(4))
         #expect(running(world) == 1)
         world.restartDaemon()
@@ -102,13 +103,13 @@ import Testing
     func `a new daemon renews leases while its runtime is silent`(isDeleted: Bool) {
         let world = World()
         world.apply(makeFencedPod())
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
         world.restartDaemon(hasRuntime: false)
         if isDeleted { world.forceDelete("web") }
         for _ in 0..<20 {
             world.run(for: .seconds(1))
-            world.send(.contact(world.now))
+            world.contact(world.now)
         }
         #expect(!world.core.hasAdoptedPods)
         #expect(running(world) == (isDeleted ? 0 : 1))
@@ -119,11 +120,11 @@ import Testing
     @Test func theOnlyVoterNeedsNoGuard() {
         let world = World()
         world.apply(makeFencedPod())
-        world.send(.contact(.distantFuture))
+        world.contact(.distantFuture)
         world.run(for: .minutes(1))
         #expect(running(world) == 1)
         #expect(world.guarded.isEmpty)
-        world.send(.contact(world.now))
+        world.contact(world.now)
         #expect(world.guarded.map(\.end) == [world.now + Self.lease + .nanoseconds(231_300)])
         world.run(for: Self.lease + .milliseconds(200))
         #expect(running(world) == 0, "another one votes now")

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Kubelet
+import Leases
 import Objects
 import Testing
 
@@ -14,7 +15,7 @@ import Testing
     }
 
     private func renew() {
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
     }
 
@@ -40,9 +41,29 @@ import Testing
     @Test func `a pending Pod is guarded, and then confirmed`() throws {
         try set(.pinned)
         try set(.pending)
-        #expect(world.guarded.map(\.uid) == ["uid-db"])
+        #expect(world.guarded.map(\.id) == ["uid-db"])
         world.run(for: .milliseconds(100))
         #expect(world.pod("db")?.mobility == .movable)
+    }
+
+    @Test func `a report on earlier orders confirms nothing`() throws {
+        world.reachesKeeper = false
+        try set(.pinned)
+        try set(.pending)
+        renew()
+        #expect(world.pod("db")?.mobility == .pending)
+        world.reachesKeeper = true
+        renew()
+        #expect(world.pod("db")?.mobility == .movable)
+    }
+
+    @Test func `a kubelet that is late stops no Pod whose lease has been extended`() throws {
+        world.hearsKeeper = false
+        for _ in 0..<20 { renew() }
+        try set(.movable)
+        world.run(for: .seconds(1))
+        #expect(status?["restartCount"] == 0 && status?["ready"] == true)
+        #expect(world.fenced.isEmpty)
     }
 
     @Test func `a new daemon confirms nothing before it has told the guard`() throws {

@@ -30,16 +30,16 @@ import Testing
     @Test(arguments: [false, true])
     func `a new daemon guards the cgroup in which a Pod runs`(isOfOlderVersion: Bool) {
         world.apply(makeFencedPod())
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
         for id in world.runtime.sandboxes.keys where isOfOlderVersion {
             world.runtime.sandboxes[id]?.annotations["podmesh.io/cgroup"] = nil
         }
         world.restartDaemon()
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
         let tier = isOfOlderVersion ? "" : "/besteffort"
-        #expect(world.guarded.map(\.cgroup) == ["/kubepods\(tier)/poduid-web"])
+        #expect(world.guarded.map(\.path) == ["/kubepods\(tier)/poduid-web"])
         #expect(world.sandboxes.count == 1)
     }
 

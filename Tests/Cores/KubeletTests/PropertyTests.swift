@@ -43,7 +43,7 @@ import Testing
                 world.send(.staticPods(.file, manifests))
             case 2: world.delete(name, grace: Int64(random.below(31)))
             case 3: world.forceDelete(name)
-            case 4: world.send(.contact(random.chance(0.5) ? .distantFuture : world.now))
+            case 4: world.contact(random.chance(0.5) ? .distantFuture : world.now)
             case 5, 6:
                 let key = ObjectKey(.pods, namespace: "default", name: name)
                 guard let pod = world.objects[key] else { break }
@@ -61,7 +61,7 @@ import Testing
 
     /// Nothing fails any more: what must run runs, and everything ends when it is deleted.
     private func settle(_ world: World, _ seed: Int, _ pods: [String: JSON]) {
-        world.send(.contact(.distantFuture))
+        world.contact(.distantFuture)
         shorten(world, to: 4_000)
         world.faults = nil
         world.run(for: .minutes(6))

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Kubelet
+import Leases
 import Objects
 import Testing
 
@@ -29,7 +30,7 @@ import Testing
     }
 
     private func renew() {
-        world.send(.contact(world.now))
+        world.contact(world.now)
         world.run(for: .seconds(1))
     }
 
@@ -42,7 +43,7 @@ import Testing
         tellVolume()
         addReplica(.movable)
         renew()
-        #expect(world.guarded.map(\.uid) == ["uid-db"])
+        #expect(world.guarded.map(\.id) == ["uid-db"])
         #expect(action(in: 3) == .keepAlive && action(in: 4) == .letExpire)
         #expect(action(in: 4, mounted: ["/x/kubernetes.io~csi/disk-2/mount"]) == .disarm)
         world.run(for: .seconds(6))
@@ -65,7 +66,7 @@ import Testing
         renew()
         #expect(action(in: 60) == .disarm)
         tellVolume()
-        world.send(.contact(.distantFuture))
+        world.contact(.distantFuture)
         #expect(world.guardedMounts.isEmpty)
     }
 
@@ -98,7 +99,7 @@ import Testing
         var node = try #require(world.objects[key])
         node[path: ["status", "volumesInUse"]] = ["kubernetes.io/csi/disks^h"]
         world.send(.nodeChanged(node))
-        world.send(.contact(world.now))
+        world.contact(world.now)
         let digest = "aaa9402664f1a41f40ebbc52c9993eb66aeb366602958fdfaa283b71e64db123"
         let staged = "/var/lib/kubelet/plugins/kubernetes.io/csi/disks/\(digest)/globalmount"
         #expect(action(in: 5, mounted: [staged]) == .letExpire)

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Kubelet
+import Leases
 import Objects
 
 /// A kubelet core with a fake runtime, a small API and virtual time.
@@ -12,6 +13,7 @@ final class World {
 
     private enum Delivery {
         case input(KubeletInput)
+        case keeper(LeaseKeeper.Input)
         case perform(Ticket, RuntimeRequest)
         case write(Ticket, ObjectWrite)
         case exit(id: String, code: Int32)
@@ -68,8 +70,8 @@ final class World {
     /// When containers began to run.
     var starts: [Instant] = []
     /// What ends with the lease, as it was told last.
-    private(set) var guarded: [GuardedPod] = []
-    private(set) var guardedMounts: [GuardedMount] = []
+    private(set) var guarded: [GuardDeadline] = []
+    private(set) var guardedMounts: [GuardDeadline] = []
     /// Containers of fenced Pods that began to run without a guard, or after their end.
     private(set) var unguarded: [String] = []
     private(set) var now = Instant.zero
@@ -80,6 +82,11 @@ final class World {
     private var observed: [ObjectKey] = []
     private var namespaces: [String] = []
     private var isOnlyVoter = false
+    private var keeper: LeaseKeeper
+    private var keeperWakesAt: Instant?
+    /// Whether the kubelet hears the lease keeper, and is heard by it.
+    var hearsKeeper = true
+    var reachesKeeper = true
 
     static let start = WallTime(seconds: 1_800_000_000)
     var clockStep = Span.zero
@@ -92,6 +99,7 @@ final class World {
         adjust(&configuration)
         self.configuration = configuration
         core = KubeletCore(configuration: configuration, random: Random(seed: 1))
+        keeper = Self.keeper(configuration.fencing)
         let service: JSON = [
             "kind": "Service", "metadata": ["name": "kubernetes", "namespace": "default"],
             "spec": [
@@ -135,7 +143,9 @@ final class World {
         core = KubeletCore(configuration: configuration, random: Random(seed: 2))
         observed = []
         namespaces = []
-        send(.guardInherited(guarded))
+        (keeper, keeperWakesAt) = (Self.keeper(configuration.fencing), nil)
+        stepKeeper(.inherited(.pods, guarded))
+        stepKeeper(.inherited(.mounts, guardedMounts))
         boot(hasRuntime: hasRuntime)
     }
 
@@ -256,9 +266,39 @@ final class World {
         pending.append((now + span, sequence, delivery))
     }
 
-    func send(_ input: KubeletInput) {
-        if case .contact(let instant) = input { isOnlyVoter = instant == .distantFuture }
-        step(input)
+    func send(_ input: KubeletInput) { step(input) }
+
+    /// The node has had contact with the cluster at that instant.
+    func contact(_ instant: Instant) {
+        isOnlyVoter = instant == .distantFuture
+        stepKeeper(.contact(instant))
+    }
+
+    private static func keeper(_ fencing: Fencing) -> LeaseKeeper {
+        LeaseKeeper(
+            lease: fencing.end(after: .zero, toleration: .zero) - .zero,
+            renewalStep: fencing.lease / 16)
+    }
+
+    private func stepKeeper(_ input: LeaseKeeper.Input) {
+        var out = Outbox<LeaseKeeper.Effect>()
+        keeper.step(input, at: now, into: &out)
+        for effect in out.take() {
+            switch effect {
+            case .contact where !hearsKeeper, .report where !hearsKeeper: break
+            case .contact(let instant, let tenure): step(.contact(instant, tenure: tenure))
+            case .report(let report): later(.zero, .input(.leases(report)))
+            case .write(let kind, let deadlines):
+                if kind == .pods { guarded = deadlines } else { guardedMounts = deadlines }
+                for pod in deadlines where kind == .pods {
+                    later(pod.end - now, .fence(uid: pod.id))
+                }
+                later(.zero, .keeper(.written(kind, GuardResult(deadlines: deadlines))))
+            }
+        }
+        if let deadline = keeper.deadline, exchange(&keeperWakesAt, with: deadline) != deadline {
+            later(deadline - now, .keeper(.wake))
+        }
     }
 
     private func step(_ input: KubeletInput) {
@@ -272,6 +312,7 @@ final class World {
     private func deliver(_ delivery: Delivery) {
         switch delivery {
         case .input(let input): step(input)
+        case .keeper(let input): stepKeeper(input)
         case .perform(let ticket, let request): perform(ticket, request)
         case .write(let ticket, let write):
             if case .patch(let key, _, subresource: "status") = write {
@@ -281,7 +322,7 @@ final class World {
         case .exit(let id, let code): end(id, code)
         case .kill(let id): end(id, 137)
         case .fence(let uid):
-            guard guarded.contains(where: { $0.uid == uid && $0.end <= now }) else { return }
+            guard guarded.contains(where: { $0.id == uid && $0.end <= now }) else { return }
             for (id, entry) in runtime.containers where entry.podUID == uid { end(id, 137) }
         }
     }
@@ -319,11 +360,8 @@ final class World {
         case .podsEnded: podsEndedAt = now
         case .mayStop: mayStopAt = now
         case .podFenced(let key): fenced.append(key.name)
-        case .guardMounts(let mounts): guardedMounts = mounts
-        case .guardPods(let pods):
-            guarded = pods
-            for pod in pods { later(pod.end - now, .fence(uid: pod.uid)) }
-            later(.zero, .input(.podsGuarded(GuardResult(orders: pods))))
+        case .guardOrders(let kind, let orders):
+            if reachesKeeper { stepKeeper(.orders(kind, orders)) }
         case .mark(let text): marks.insert(text)
         }
     }
@@ -334,7 +372,7 @@ final class World {
             let pod = objects.values.first(where: { Pod($0).uid == uid }).map(Pod.init),
             pod.fencedAfter != nil, !isOnlyVoter
         else { return }
-        let isGuarded = guarded.contains { $0.uid == uid && $0.end > now }
+        let isGuarded = guarded.contains { $0.id == uid && $0.end > now }
         if !isGuarded { unguarded.append("\(pod.name) at \(now.nanoseconds)") }
     }
 

@@ -74,7 +74,7 @@ import Testing
         _ = subject.sync()
         #expect(applied(acknowledge(4, [Names.b, Names.c], &subject)) == [])
         #expect(applied(acknowledge(4, [Names.e], &subject)) == [4])
-        #expect(subject.core.silentMembers(for: .zero, at: subject.now) == [Names.d, Names.e])
+        #expect(subject.core.survey(at: subject.now).silentMembers(for: .zero) == [Names.d, Names.e])
     }
 
     @Test("a candidate in a joint membership needs both majorities, for pre-votes and for votes")

@@ -134,7 +134,7 @@ import Testing
         #expect(applied(subject.sync()) == [], "two voters need both")
         let commit = subject.hear(Names.b, .appendResponse(term: 2, match: 3))
         #expect(commit.contains(.send(to: Names.c, .commit(term: 2, index: 3))))
-        #expect(subject.core.silentMembers(for: .zero, at: subject.now) == [Names.b])
+        #expect(subject.core.survey(at: subject.now).silentMembers(for: .zero) == [Names.b])
     }
 
     @Test("a leader that removed itself leads until that is committed, then hands over")

@@ -1,6 +1,7 @@
 import Base
 import Control
 package import Gossip
+import Liveness
 import Objects
 
 /// The facts that a machine tells of itself in the mesh.
@@ -20,13 +21,11 @@ struct MeshTags {
     private var isWorker: Bool
 
     private static let apiKey = "api"
-    private static let raftKey = "raft"
     private static let addressKey = "vip"
     private static let subnetsKey: String = "lb"
     private static let claimKey: String = "held"
     /// Without it, version 0.17.0 takes a server for one that cannot decompress the log.
     private static let compressionKey: String = "z"
-    fileprivate static let runKey: String = "r"
     fileprivate static let neverVoteKey: String = "nv"
 
     init(_ configuration: DaemonConfiguration) {
@@ -41,11 +40,11 @@ struct MeshTags {
     /// Nil when a peer tells no usable ports.
     init?(_ tags: [String: String]) {
         guard let api = tags[Self.apiKey].flatMap({ UInt16($0) }),
-            let raft = tags[Self.raftKey].flatMap({ UInt16($0) })
+            let raft = tags[GossipMember.linkPortTag].flatMap({ UInt16($0) })
         else { return nil }
         self.api = api
         self.raft = raft
-        run = tags[Self.runKey]
+        run = tags[GossipMember.runTag]
         isWorker = tags[GossipMember.workerTag] != nil
         // A worker must not put off the failover of its Pods for good.
         let lease: Int64? = tags[GossipMember.leaseTag].flatMap { Int64($0) }
@@ -59,9 +58,9 @@ struct MeshTags {
     }
 
     var tags: [String: String] {
-        var tags = [Self.apiKey: String(api), Self.raftKey: String(raft)]
+        var tags = [Self.apiKey: String(api), GossipMember.linkPortTag: String(raft)]
         tags[Self.compressionKey] = "1"
-        tags[Self.runKey] = run
+        tags[GossipMember.runTag] = run
         tags[GossipMember.leaseTag] = fencingTime.map { String($0.milliseconds) }
         tags[Self.addressKey] = addressTerm.map { String($0) }
         if isWorker { tags[GossipMember.workerTag] = "1" }
@@ -77,7 +76,4 @@ struct MeshTags {
 extension GossipMember {
     /// Whether the node has `raft.neverVote`.
     package var neverVotes: Bool { tags[MeshTags.neverVoteKey] != nil }
-    /// Whether it runs a version that ``Release`` rejects. Gossip carries no version, but only
-    /// 0.17.0 and later send this tag.
-    package var isTooOld: Bool { tags[MeshTags.runKey] == nil }
 }

@@ -19,7 +19,7 @@ enum LogNews: Sendable {
     /// texts; `finished` says what became of writes of controllers and the kubelet.
     case applied([Change], [JSON?], finished: [FinishedCommand])
     /// The kubelet may go on: it has heard of all that was decided until then.
-    case contact(Instant)
+    case contact(Instant, tenure: UInt64)
 }
 
 extension NodeRole {
@@ -32,8 +32,8 @@ extension NodeRole {
                     node.viewVersion += 1
                 }
                 onApplied(changes, values, finished, at: now, into: &out)
-            case .contact(let instant):
-                node.stepKubelet(.contact(instant), at: now)
+            case .contact(let instant, let tenure):
+                node.stepKubelet(.contact(instant, tenure: tenure), at: now)
                 node.connections.noteContact(instant, at: now)
             }
         }

@@ -63,12 +63,12 @@ extension NodeCore {
     }
 
     /// A removed machine may still be carried by rumors of members that have not heard.
-    mutating func expelIfRemoved(_ member: GossipMember, at now: Instant) {
+    mutating func expelIfRemoved(_ member: GossipMember) {
         let serial = member.certificate?.serial ?? 0
         guard member.isLive, identities.isRemoved(member.name),
             identities.bars(member.name, serial: serial)
         else { return }
-        stepGossip(.expel(member.name), at: now)
+        stepGossip(.expel(member.name))
     }
 
     /// The shell has put new certificates into use.
@@ -77,7 +77,7 @@ extension NodeCore {
         upkeep.installedSerial = certificate.serial
         upkeep.hasMoved = false
         upkeep.lookAgain(at: now)
-        stepGossip(.updateCertificate(certificate), at: now)
+        stepGossip(.updateCertificate(certificate))
     }
 }
 
@@ -103,7 +103,7 @@ extension NodeRole {
             guard let member = node.gossip[name], member.isLive || member.status == .failed,
                 node.identities.bars(name, serial: member.certificate?.serial ?? 0)
             else { continue }
-            node.stepGossip(.expel(name), at: now)
+            node.stepGossip(.expel(name))
         }
         node.upkeep.lookAgain(at: now)
     }
@@ -115,7 +115,10 @@ extension NodeRole {
         node.upkeep.deadline = now + IdentityUpkeep.period
         // An outdated Store would ask for a renewal that cannot succeed, and delay the real one.
         guard node.api.hasBeenCurrent else { return nil }
-        if node.upkeep.stored.take() != nil { out.append(.trustChanged) }
+        if node.upkeep.stored.take() != nil {
+            followIdentities(at: now, into: &out)
+            out.append(.trustChanged)
+        }
         guard let keyring = node.identities.keyring,
             let own = node.identities.records[node.configuration.name],
             !own.isRemoved

@@ -27,7 +27,7 @@ extension NodeRole {
             rows = beginRecall(at: now, into: &out)
         }
         rows += node.recall.nextRows(
-            node.gossip.table, limit: node.configuration.limits.controlLoadMax, at: now)
+            node.assignments, limit: node.configuration.limits.controlLoadMax, at: now)
         for row in rows {
             node.services.update(row, pause: node.configuration.limits.servicesPause, at: now)
         }

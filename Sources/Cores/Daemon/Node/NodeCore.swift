@@ -5,14 +5,21 @@ import Control
 package import Gossip
 package import Identity
 package import Kubelet
+import Liveness
 import Objects
 package import Store
 
-/// What every node runs, whatever its ``NodeRole``: gossip, the kubelet, DNS and Services, and as
+/// What every node runs, whatever its ``NodeRole``: the kubelet, DNS and Services, and as
 /// much of the API as its Store can serve.
 package struct NodeCore: Sendable {
     package let configuration: DaemonConfiguration
-    package internal(set) var gossip: GossipCore
+    /// As the liveness core has last shown it.
+    package internal(set) var gossip: GossipView
+    /// A copy of gossip's table, which follows its changes.
+    package internal(set) var assignments: AssignmentTable = AssignmentTable()
+    var nextSweepAt: Instant = .zero
+    /// The node's last contact with the cluster. The kubelet may not have heard of it yet.
+    var contact: Instant?
     package internal(set) var store: StoreCore
     var api: APICore
     package internal(set) var kubelet: KubeletCore
@@ -35,8 +42,6 @@ package struct NodeCore: Sendable {
     package internal(set) var identities: IdentityBook
     var upkeep = IdentityUpkeep()
     var observed = ObservedDocuments()
-    /// Where members receive the log, as their last change said: asked for with every message.
-    var raftAddresses: [MachineName: PeerAddress] = [:]
     /// What every Pod that is bound to this machine says in its text.
     let ownMention: NodeMention
     var policyState = PolicyState()
@@ -54,13 +59,14 @@ package struct NodeCore: Sendable {
     /// For what is evaluated on other threads.
     var seeds: Random
 
+    var requests: Outbox<LivenessRequest> = Outbox()
     var gossipEffects: Outbox<GossipEffect> = Outbox()
     var kubeletEffects: Outbox<KubeletEffect> = Outbox()
 
-    /// - Parameter forks: for gossip, the API, the kubelet and other threads.
+    /// - Parameter forks: for the API, the kubelet and other threads.
     init(
-        _ configuration: DaemonConfiguration, _ store: StoreCore, forks: [Random], now: Instant,
-        wallTime: WallTime
+        _ configuration: DaemonConfiguration, _ store: StoreCore, _ gossip: GossipView,
+        forks: [Random], now: Instant, wallTime: WallTime
     ) {
         (self.configuration, self.store, self.wallTime) = (configuration, store, wallTime)
         ownMention = NodeMention(of: configuration.name)
@@ -68,18 +74,12 @@ package struct NodeCore: Sendable {
         upkeep.stored = identities
         upkeep.installedSerial = configuration.certificate?.serial
         if configuration.hasMoved { upkeep.noteMove(at: now) }
-        let local = GossipMember(
-            name: configuration.name,
-            address: PeerAddress(ip: configuration.address, port: configuration.meshPort),
-            incarnation: UInt64(max(0, wallTime.seconds)), certificate: configuration.certificate,
-            tags: MeshTags(configuration).tags)
         announcer = AddressAnnouncer(name: configuration.name)
         connections = ConnectionKeeper(
             name: configuration.name, lease: configuration.control.fencing.lease,
             gossip: configuration.gossip)
-        gossip = GossipCore(
-            configuration: configuration.gossip, local: local, random: forks[0], now: now)
-        api = APICore(configuration: configuration.api, random: forks[1])
+        self.gossip = gossip
+        api = APICore(configuration: configuration.api, random: forks[0])
         api.startedAt = wallTime
         api.hasBeenCurrent = false
         resources = Dictionary(
@@ -88,9 +88,9 @@ package struct NodeCore: Sendable {
                 let name = ResourceName(group: resource.group, plural: resource.plural)
                 return (name, resource)
             }, uniquingKeysWith: { first, _ in first })
-        kubelet = KubeletCore(configuration: configuration.kubelet, random: forks[2])
+        kubelet = KubeletCore(configuration: configuration.kubelet, random: forks[1])
         services = ServicePublisher(configuration)
-        seeds = forks[3]
+        seeds = forks[2]
         api.refresh(from: store.snapshot)
         view = RequestView(
             number: 0, snapshot: store.snapshot, standing: .following, api: api,
@@ -105,8 +105,12 @@ package struct NodeCore: Sendable {
         api.user(of: credential, snapshot: store.snapshot, at: wall)
     }
 
-    mutating func stepGossip(_ input: GossipInput, at now: Instant) {
-        gossip.step(input, at: now, into: &gossipEffects)
+    mutating func stepGossip(_ input: GossipInput) {
+        requests.append(.gossip(input))
+    }
+
+    mutating func sendRequests(into out: inout Outbox<DaemonEffect>) {
+        requests.drain { out.append(.liveness($0)) }
     }
 
     mutating func stepKubelet(_ input: KubeletInput, at now: Instant) {
@@ -123,7 +127,7 @@ package struct NodeCore: Sendable {
     }
 
     mutating func resetDeadline() {
-        deadline = policyState.load == nil ? gossip.deadline : .zero
+        deadline = policyState.load == nil ? nil : .zero
         consider(kubelet.deadline)
         consider(pending.deadline)
         consider(announcer.deadline)

@@ -3,6 +3,7 @@ import Base
 import Control
 import Gossip
 package import Identity
+import Liveness
 import Objects
 import Raft
 import Store
@@ -96,6 +97,8 @@ extension ServerCore {
 
     mutating func admitWorkers(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         let workers: Set<MachineName> = Set(node.identities.workers)
+        // Their leases must not wait until this node has applied its WAL.
+        node.requests.append(.workers(node.upkeep.stored.map { Set($0.workers) } ?? workers))
         withFeeds(at: now, into: &out) { $0.admit(workers, $1.snapshot, into: &$2) }
         reviewWorkerAddresses(at: now)
     }

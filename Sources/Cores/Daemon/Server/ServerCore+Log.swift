@@ -5,55 +5,53 @@ import Gossip
 import Identity
 import JSON
 import Kubelet
+import Liveness
 import Objects
 package import Raft
 package import Store
 
 extension ServerCore {
-    mutating func perform(
-        _ effect: RaftEffect, at now: Instant, into out: inout Outbox<DaemonEffect>
+    mutating func receive(
+        _ news: LivenessNews, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
-        switch effect {
-        case .persist(let persist): out.append(.persist(persist))
-        case .send(let name, let message):
-            // A peer that the mesh does not know yet cannot be reached; Raft repeats.
-            guard let address = node.raftAddress(of: name), node.identities.worker(name) == nil
-            else { return }
-            var compresses: Bool = false
-            if case .append = message,
-                raft.membership.voters.count + raft.membership.learners.count
-                    >= configuration.limits.compressionMembersMin
-            {
-                compresses = node.gossip[name]?.isTooOld == false
-            }
-            out.append(.sendRaft(to: name, address: address, message, compresses: compresses))
-        case .sendToWorker(let name, let message):
-            guard node.identities.worker(name) != nil else { return }
-            node.send(FeedCodec.encode(ServerMessage.lease(message)), to: name, into: &out)
+        switch news {
         case .apply(let entries): apply(entries, at: now, into: &out)
-        case .readReady(let ticket, let index):
-            node.onReadReady(ticket, index)
-        case .readRejected(let ticket, _): node.onReadRejected(ticket, at: now)
+        case .durable(let index): log.durableIndex = index
+        case .readReady(let ticket, let index): node.onReadReady(ticket, index)
+        case .readRejected(let ticket): node.onReadRejected(ticket, at: now)
         case .proposalRejected(let ticket, let rejection):
             onProposalRejected(ticket, rejection, at: now, into: &out)
         case .membershipChangeRejected:
+            log.isChangingMembership = false
             membership.lookAgain(at: now + configuration.limits.membershipPause)
-        case .roleChanged:
-            tellNewsAndLead(at: now, into: &out)
-            onRoleChanged(at: now, into: &out)
-        case .membershipChanged(let changed):
-            node.stepGossip(.keep(changed.members), at: now)
-            tellSoleVoter(at: now)
-            membership.lookAgain(at: now)
+        case .raft(let status): onStatus(status, at: now, into: &out)
         case .saveSnapshot(let metadata): out.append(.saveSnapshot(metadata, node.store))
-        case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
-            out.append(.writeSnapshot(ticket, metadata, offset: offset, bytes: bytes))
-        case .installSnapshot(let metadata): out.append(.installSnapshot(metadata))
-        case .readSnapshot(let ticket, let metadata, let offset, let countMax):
-            out.append(.readSnapshot(ticket, metadata, offset: offset, countMax: countMax))
-        case .contact(let instant): node.news.append(.contact(instant))
-        case .mark(let text): out.append(.mark(text))
+        case .installSnapshot(let metadata):
+            log.installing = metadata
+            out.append(.installSnapshot(metadata))
+        case .shunned(let name, let ticket, let contact):
+            perform(liveness.onShunned(name, ticket, contact: contact), at: now)
+        case .surveyed(let survey, let gossip): onSurveyed(survey, gossip, at: now)
+        case .feed(let from, true, let frame): onFrame(frame, ofWorker: from, at: now, into: &out)
+        case .feed(_, false, _), .leaseAwaitsFeed: out.append(.mark("frame of a server rejected"))
+        case .members, .leases, .gossip, .contact, .ping:
+            preconditionFailure("hear handles this news")
         }
+    }
+
+    private mutating func onStatus(
+        _ status: RaftStatus, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        // What was decided so far leaves under the term in which it was decided.
+        settle(at: now, into: &out)
+        let before: RaftStatus = exchange(&raft, with: status)
+        log.isChangingMembership = false
+        if (before.role, before.leader, before.term) != (raft.role, raft.leader, raft.term) {
+            onRoleChanged(at: now, into: &out)
+        }
+        guard before.membership != raft.membership else { return }
+        tellSoleVoter(at: now)
+        membership.lookAgain(at: now)
     }
 
     private mutating func apply(
@@ -83,6 +81,7 @@ extension ServerCore {
                 values.append(change.document.flatMap { response?.value(of: $0.bytes) })
             }
         }
+        if let last = entries.last { log.noteApplied(index: last.index, term: last.term) }
         node.api.follow(changes, from: former, to: node.store.revision)
         for change in changes {
             feedWatches(change, into: &out)
@@ -191,23 +190,29 @@ extension ServerCore {
     /// What a snapshot holds.
     package var appliedState: (StoreCore, RaftSnapshotMetadata) {
         let index: UInt64 = node.store.appliedIndex
-        let term: UInt64 = raft.entry(at: index)?.term ?? raft.snapshotMetadata.term
         return (
-            node.store, RaftSnapshotMetadata(index: index, term: term, membership: raft.membership)
+            node.store,
+            RaftSnapshotMetadata(index: index, term: log.term, membership: raft.membership)
         )
+    }
+
+    mutating func onSnapshotRefused(_ metadata: RaftSnapshotMetadata) {
+        guard log.installing == metadata else { return }
+        log.installing = nil
+        stepRaft(.snapshotRefused(metadata))
     }
 
     mutating func onSnapshotInstalled(
         _ metadata: RaftSnapshotMetadata, _ installed: StoreCore, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        guard raft.isInstalling(metadata) else { return }
-        guard installed.appliedIndex == metadata.index else {
-            stepRaft(.snapshotRefused(metadata), at: now)
-            return
+        guard log.installing == metadata, installed.appliedIndex == metadata.index else {
+            return onSnapshotRefused(metadata)
         }
+        log.installing = nil
+        log.noteApplied(index: metadata.index, term: metadata.term)
         node.store = installed
-        stepRaft(.snapshotInstalled(metadata), at: now)
+        stepRaft(.snapshotInstalled(metadata))
         onStoreReplaced(at: now, into: &out)
     }
 }

@@ -4,6 +4,7 @@ import Control
 import Gossip
 import Identity
 import Kubelet
+import Liveness
 import Objects
 package import Raft
 import Store
@@ -16,7 +17,12 @@ import Store
 package struct ServerCore: NodeRole {
     var node: NodeCore
     let configuration: DaemonConfiguration
-    package internal(set) var raft: RaftCore
+    /// As of the news that this core has heard; only its role, leader, term and membership are kept
+    /// up to date.
+    package internal(set) var raft: RaftStatus
+    var log: AppliedLog
+    /// The liveness core has been asked for a survey, and has not responded.
+    var isSurveying: Bool = false
     /// What this step proposes, together.
     var proposals: [RaftProposal] = []
     var membership: MembershipPolicy
@@ -35,46 +41,47 @@ package struct ServerCore: NodeRole {
 
     var leadership: Leadership = Leadership()
     var control: ControlCore
-    /// The log index that must be applied before the controllers send their next batch of writes.
+    /// The sequence number of the command that must end before the controllers send more writes.
     private var controlBarrier: UInt64?
     var publisher: AssignmentPublisher = AssignmentPublisher()
     var rowReview: RowReview = RowReview()
 
-    private var raftEffects: Outbox<RaftEffect> = Outbox()
     private var controlEffects: Outbox<ControlEffect> = Outbox()
 
-    /// - Parameter forks: for Raft and the controllers.
-    init(_ node: NodeCore, _ restored: RaftRestoredState, forks: [Random], now: Instant) {
+    init(
+        _ node: NodeCore, _ restored: RaftRestoredState, _ raft: RaftStatus, random: Random,
+        now: Instant
+    ) {
         (self.node, configuration) = (node, node.configuration)
         self.node.upkeep.stored = IdentityBook(node.store.applying(restored.entries).snapshot)
-        raft = RaftCore(
-            configuration: configuration.fencedRaft, restored: restored, random: forks[0], now: now)
+        (self.raft, log) = (raft, AppliedLog(restored))
         membership = MembershipPolicy(replacementDelay: configuration.limits.voterReplacementDelay)
         liveness = NodeLiveness(configuration, at: now)
         scans = ScanQueue(seats: configuration.limits.scanSeats)
         feeds = FeedServer(configuration)
-        control = ControlCore(configuration: configuration.control, random: forks[1])
+        control = ControlCore(configuration: configuration.control, random: random)
         findDeadline()
     }
 
-    var raftCore: RaftCore? { raft }
     var upstream: MachineName? { raft.leader }
     var isCatchingUp: Bool { upstream != nil }
     /// The warning Events that this node has recorded as leader, by their reason.
     package var warningCounts: [String: UInt64] { control.warningCounts }
 
     var storedSnapshot: Snapshot {
-        node.store.applying((raft.appliedIndex...raft.lastIndex).compactMap(raft.entry)).snapshot
+        node.store.applying(log.unapplied(after: node.store.appliedIndex)).snapshot
     }
 
     mutating func recallRows(of snapshot: Snapshot) -> [AssignmentEntry] {
-        node.recall.begin(snapshot, deriving: node.gossip.table)
+        node.recall.begin(snapshot, deriving: node.assignments)
     }
 
-    func mayConfirmFencing(ofRevision revision: UInt64) -> Bool { raft.isAppliedDurable }
+    func mayConfirmFencing(ofRevision revision: UInt64) -> Bool {
+        log.durableIndex >= node.store.appliedIndex
+    }
 
     mutating func requestReadIndex(_ number: Ticket, at now: Instant) {
-        stepRaft(.readIndex(number), at: now)
+        stepRaft(.readIndex(number))
     }
 
     mutating func sayGoodbye(at now: Instant) {
@@ -82,20 +89,14 @@ package struct ServerCore: NodeRole {
             goodbyeAt = now + .seconds(2)
             return tellSoleVoter(at: now)
         }
-        stepRaft(.transferLeadership(to: nil), at: now)
-        node.stepGossip(.leave, at: now)
+        stepRaft(.transferLeadership(to: nil))
+        node.stepGossip(.leave)
     }
 
-    mutating func glance() -> RaftGlance? { raft.glance() }
-
-    func checkInvariants() {
-        raft.checkInvariants()
-        control.checkInvariants()
-    }
+    func checkInvariants() { control.checkInvariants() }
 
     var queueSizes: [(name: String, size: Int, bound: Int)] {
-        raft.queueSizes + control.queueSizes
-            + [("watches", watches.count, configuration.limits.watchesMax)]
+        control.queueSizes + [("watches", watches.count, configuration.limits.watchesMax)]
     }
 
     // MARK: Steps
@@ -107,29 +108,18 @@ package struct ServerCore: NodeRole {
         case .wake: onWake(at: now, into: &out)
         case .wallTime(let time): stepControl(.wallTime(time), at: now)
         case .start:
-            node.stepGossip(.keep(raft.membership.members), at: now)
+            node.stepGossip(.keep(raft.membership.members))
             admitWorkers(at: now, into: &out)
         case .leave:
             isAddressStale = true
             node.stepKubelet(.stopping, at: now)
-        case .feed(let from, true, let frame): onFrame(frame, ofWorker: from, at: now, into: &out)
-        case .feed(_, false, _): out.append(.mark("frame of a server rejected"))
         case .signedForWorker(let call, let result, let certified):
             onSigned(for: call, result, certified, at: now, into: &out)
         case .workerProbed(let name, let address, let isThere):
             onWorkerProbed(name, address: address, isThere: isThere, at: now, into: &out)
-        case .raft(let from, let message): stepRaft(.message(from: from, message), at: now)
-        case .persisted(let persistence): stepRaft(.persisted(upTo: persistence), at: now)
-        case .persistFailed: stepRaft(.persistFailed, at: now)
-        case .snapshotSaved(let metadata): stepRaft(.snapshotSaved(metadata), at: now)
-        case .snapshotFailed(let metadata): stepRaft(.snapshotFailed(metadata), at: now)
-        case .snapshotWritten(let ticket): stepRaft(.snapshotWritten(ticket), at: now)
         case .snapshotInstalled(let metadata, let store):
             onSnapshotInstalled(metadata, store, at: now, into: &out)
-        case .snapshotRefused(let metadata): stepRaft(.snapshotRefused(metadata), at: now)
-        case .snapshotRead(let ticket, let bytes, let isLast):
-            stepRaft(.snapshotRead(ticket, bytes: bytes, isLast: isLast), at: now)
-        case .snapshotUnavailable(let ticket): stepRaft(.snapshotUnavailable(ticket), at: now)
+        case .snapshotRefused(let metadata): onSnapshotRefused(metadata)
         case .request(let ticket, let request): onArrival(ticket, request, at: now, into: &out)
         case .evaluated(let ticket, let request, let write):
             onEvaluated(ticket, request, write, at: now, into: &out)
@@ -144,14 +134,14 @@ package struct ServerCore: NodeRole {
         case .extensionAnswered(let ticket, let name, let answer):
             onExtensionAnswered(ticket, name, answer, at: now)
         case .certify, .viewSaved: out.append(.mark("input for a worker rejected"))
-        case .datagram, .state, .workerGossip, .barrier, .identity, .certificateInstalled, .kubelet,
-            .subnets, .secondaryAddresses, .seeds:
+        case .liveness, .barrier, .identity, .certificateInstalled, .kubelet, .subnets,
+            .secondaryAddresses, .seeds:
             preconditionFailure("take handles this input")
         }
     }
 
-    mutating func stepRaft(_ input: RaftInput, at now: Instant) {
-        raft.step(input, at: now, into: &raftEffects)
+    mutating func stepRaft(_ input: RaftInput) {
+        node.requests.append(.raft(input, term: raft.role == .leader ? raft.term : nil))
     }
 
     mutating func stepControl(_ input: ControlInput, at now: Instant) {
@@ -166,43 +156,29 @@ package struct ServerCore: NodeRole {
             take(input, at: now, into: &out)
             if !input.mayGather { settle(at: now, into: &out) }
         }
-        var turns = 0
-        repeat {
-            turns += 1
-            precondition(turns < configuration.limits.turnsMax, "the log feeds itself forever")
-            settleLog(at: now, into: &out)
-            // The kubelet hears news in their order, so a read that concerns it waits for them.
-            if node.areReadsDue, node.news.isEmpty { evaluateReads(at: now, into: &out) }
-        } while !raftEffects.isEmpty || !proposals.isEmpty
+        // The kubelet hears news in their order, so a read that concerns it waits for them.
+        if node.areReadsDue, node.news.isEmpty { evaluateReads(at: now, into: &out) }
+        settleLog(at: now, into: &out)
         node.renewView(standing)
+        node.sendRequests(into: &out)
     }
 
-    /// Hands over what was proposed, as one input, and does what the log wants.
+    /// Hands over what was proposed, as one input.
     private mutating func settleLog(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         passSeatsOn(at: now, into: &out)
-        if !proposals.isEmpty {
-            stepRaft(.proposeAll(proposals), at: now)
-            proposals.removeAll(keepingCapacity: true)
-        }
-        guard !raftEffects.isEmpty else { return }
-        var effects: [RaftEffect] = raftEffects.take()
-        for effect in effects { perform(effect, at: now, into: &out) }
-        raftEffects.recycle(&effects)
+        guard let last = proposals.last else { return }
+        log.lastProposed = last.ticket.number
+        stepRaft(.proposeAll(exchange(&proposals, with: [])))
     }
 
     mutating func settle(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         for turn in 1... {
-            // The controllers say whether a node may come back, so they must be up to date.
-            if node.news.isEmpty { readmitNodes(at: now) }
             settleLog(at: now, into: &out)
             if isAddressStale { reviewVirtualAddress(at: now, into: &out) }
             if let review = node.reviewAnnouncements(at: now, into: &out) {
                 warn(of: review, at: now)
             }
-            guard
-                node.hasWork || !raftEffects.isEmpty || !controlEffects.isEmpty
-                    || !proposals.isEmpty
-            else { break }
+            guard node.hasWork || !controlEffects.isEmpty || !proposals.isEmpty else { break }
             precondition(turn < configuration.limits.turnsMax, "the cores feed each other forever")
             tellNewsAndLead(at: now, into: &out)
             if node.areReadsDue { evaluateReads(at: now, into: &out) }
@@ -217,27 +193,29 @@ package struct ServerCore: NodeRole {
         if feeds.isStale { withFeeds(at: now, into: &out) { $0.flush($1, into: &$2) } }
         node.publishRules(into: &out)
         node.renewView(standing)
-        controlBarrier = control.hasUnsentWrites ? controlBarrier ?? raft.lastIndex : nil
+        node.sendRequests(into: &out)
+        controlBarrier = control.hasUnsentWrites ? controlBarrier ?? log.lastProposed : nil
         findDeadline()
     }
 
     private var controlDeadline: Instant? {
-        node.store.appliedIndex >= (controlBarrier ?? 0) ? control.deadline : nil
+        controlBarrier.flatMap(node.pending.number(ofSequence:)) == nil ? control.deadline : nil
     }
 
-    /// A node that leads and alone votes acknowledges every write itself, after it applied it.
+    /// The only server acknowledges every write itself, after it applied it. Even a learner could
+    /// apply one sooner than its leader does.
     private var standing: RequestView.Standing {
-        !leadership.isControlling ? .following : raft.isOnlyVoter ? .current : .leading
+        guard leadership.isControlling else { return .following }
+        let isAlone: Bool = raft.isOnlyVoter && raft.membership.learners.isEmpty
+        return isAlone && !log.isChangingMembership ? .current : .leading
     }
 
     private mutating func findDeadline() {
         node.resetDeadline()
-        node.consider(raft.deadline)
         node.consider(seats.deadline)
         node.consider(scans.seats.deadline)
         node.consider(watches.deadline)
-        node.consider(membership.deadline)
-        node.consider(liveness.deadline)
+        node.consider(surveyDeadline)
         node.consider(virtualAddress.deadline)
         node.consider(feeds.deadline)
         node.consider(goodbyeAt)
@@ -249,15 +227,13 @@ package struct ServerCore: NodeRole {
     }
 
     private mutating func onWake(at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        if let deadline = raft.deadline, deadline <= now { stepRaft(.wake, at: now) }
-        if let deadline = node.gossip.deadline, deadline <= now { node.stepGossip(.wake, at: now) }
         if leadership.isControlling, let deadline = controlDeadline, deadline <= now {
             controlBarrier = nil
             stepControl(.wake, at: now)
         }
         if let deadline = goodbyeAt, deadline <= now {
             goodbyeAt = nil
-            node.stepGossip(.leave, at: now)
+            node.stepGossip(.leave)
         }
         reviewRows(at: now)
         reviewStandby(at: now)
@@ -270,9 +246,8 @@ package struct ServerCore: NodeRole {
         wakeFairness(at: now, into: &out)
         wakeScans(at: now, into: &out)
         wakeWatches(at: now, into: &out)
-        wakeLiveness(at: now)
+        wakeSurvey(at: now)
         if let deadline = virtualAddress.deadline, deadline <= now { isAddressStale = true }
-        wakeMembership(at: now)
         wakeSearch(at: now, into: &out)
         wakeRotation(at: now, into: &out)
         recoverServices(at: now)

@@ -151,7 +151,7 @@ struct FeedClient: Sendable {
             take(batch, at: now, into: &out)
         case .batch(current.number, (current.batchCount + 1)..., _), .reset(current.number):
             end(into: &out)
-        case .lease, .ready, .batch, .reset: break
+        case .ready, .batch, .reset: break
         }
     }
 

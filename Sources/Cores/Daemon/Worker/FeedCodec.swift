@@ -4,12 +4,11 @@ import Identity
 import JSON
 import Kubelet
 import Objects
-import Raft
 import Store
 package import Wire
 
 /// The frames between workers and servers: ``PeerFrame/feedKind``, a byte for the message, and its
-/// fields. Numbers are varints.
+/// fields. Numbers are varints. The messages 0 and 1 are those of ``LeaseCodec``.
 package enum FeedCodec {
     private static let limits: StoreLimits = StoreLimits()
     /// The resources that a kubelet writes, by their number on the wire. No other can be named.
@@ -23,8 +22,6 @@ package enum FeedCodec {
         var writer: ByteWriter = ByteWriter(capacity: 64)
         writer.writeByte(PeerFrame.feedKind)
         switch message {
-        case .lease(.response(let stamp)): writer.write(0, stamp)
-        case .lease(.request(let stamp)): writer.write(1, stamp)
         case .hello(let session): writer.write(2, session)
         case .held(let session, let documents):
             writer.write(3, session, UInt64(documents.count))
@@ -38,7 +35,6 @@ package enum FeedCodec {
             writer.write(5, session, number)
             write(request, to: &writer)
         }
-        if case .lease = message { return PeerFrame(.lease, writer.bytes) }
         return PeerFrame(.feed, writer.bytes)
     }
 
@@ -47,8 +43,6 @@ package enum FeedCodec {
         let (kind, first): (UInt64, UInt64) = try head(&reader)
         let message: WorkerMessage
         switch kind {
-        case 0: message = .lease(.response(stamp: first))
-        case 1: message = .lease(.request(stamp: first))
         case 2: message = .hello(session: first)
         case 3:
             let documents: [HeldDocument] = try reader.readList { reader throws(DecodeError) in
@@ -158,10 +152,6 @@ package enum FeedCodec {
         var writer: ByteWriter = ByteWriter(capacity: 64)
         writer.writeByte(PeerFrame.feedKind)
         switch message {
-        case .lease(.echo(let stamp, let index)): writer.write(0, stamp, index)
-        case .lease(.grant(let stamp, let voters)):
-            writer.write(1, stamp, UInt64(voters.count))
-            for voter in voters { writer.writeString(voter.text) }
         case .ready(let session): writer.write(2, session)
         case .reset(let session): writer.write(3, session)
         case .batch(let session, let number, let batch):
@@ -174,7 +164,6 @@ package enum FeedCodec {
                 writer.write(position.revision.number, position.index)
             }
         }
-        if case .lease = message { return PeerFrame(.lease, writer.bytes) }
         return PeerFrame(.feed, writer.bytes)
     }
 
@@ -183,12 +172,6 @@ package enum FeedCodec {
         let (kind, first): (UInt64, UInt64) = try head(&reader)
         let message: ServerMessage
         switch kind {
-        case 0: message = .lease(.echo(stamp: first, index: try reader.readVarint()))
-        case 1:
-            let voters: [MachineName?] = try reader.readList { reader throws(DecodeError) in
-                MachineName(try reader.readName())
-            }
-            message = .lease(.grant(stamp: first, voters: voters.compactMap { $0 }))
         case 2: message = .ready(session: first)
         case 3: message = .reset(session: first)
         case 4:

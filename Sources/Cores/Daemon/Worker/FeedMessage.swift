@@ -5,7 +5,6 @@ package import Identity
 import JSON
 package import Kubelet
 package import Objects
-package import Raft
 package import Store
 
 /// What a worker sends to a server: hostile bytes until they are authorized.
@@ -16,7 +15,6 @@ package import Store
 /// A session is one unbroken sequence in each direction. Links lose frames when they break, so
 /// either side ends the session at a gap, and the worker begins another.
 package enum WorkerMessage: Sendable, Equatable {
-    case lease(WorkerLease.WorkerMessage)
     case hello(session: UInt64)
     /// The digests of the documents that the worker has.
     case held(session: UInt64, [HeldDocument])
@@ -27,7 +25,6 @@ package enum WorkerMessage: Sendable, Equatable {
 
 /// What a server sends to a worker.
 package enum ServerMessage: Sendable, Equatable {
-    case lease(WorkerLease.ServerMessage)
     /// The server has every write that was acknowledged before the hello.
     case ready(session: UInt64)
     case batch(session: UInt64, number: UInt64, FeedBatch)

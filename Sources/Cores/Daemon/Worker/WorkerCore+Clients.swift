@@ -2,6 +2,7 @@ import APIServer
 import Base
 import Gossip
 import Identity
+import Liveness
 import Objects
 
 /// Connects ``WorkerGate`` to the API and the feed.

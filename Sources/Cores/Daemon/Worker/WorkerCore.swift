@@ -4,8 +4,8 @@ import Gossip
 import Identity
 import JSON
 import Kubelet
+import Liveness
 import Objects
-import Raft
 import Store
 import StoreViews
 import Wire
@@ -23,7 +23,6 @@ struct WorkerCore: NodeRole {
 
     var node: NodeCore
     var feed: FeedClient
-    var lease: WorkerLease
     var saver: ViewSaver = ViewSaver()
     var gate: WorkerGate = WorkerGate()
     var requesters: [Ticket: Requester] = [:]
@@ -33,14 +32,12 @@ struct WorkerCore: NodeRole {
     /// The entries of the ``PendingTable`` whose barrier a server is yet to be asked for.
     private var barriers: [Ticket] = []
 
-    init(_ node: NodeCore, _ saved: SavedView, random: inout Random, now: Instant) {
-        feed = FeedClient(node.configuration, random: Random(seed: random.next()))
-        lease = WorkerLease(node.configuration.fencedRaft, random: &random, at: now)
+    init(_ node: NodeCore, _ saved: SavedView, random: Random) {
+        feed = FeedClient(node.configuration, random: random)
         (self.node, tokens, savedRows) = (node, saved.tokens, saved.table)
         self.node.deadline = .zero
     }
 
-    var raftCore: RaftCore? { nil }
     var upstream: MachineName? { feed.server }
     var isCatchingUp: Bool { feed.isReceiving }
     var storedSnapshot: Snapshot { node.store.snapshot }
@@ -49,22 +46,20 @@ struct WorkerCore: NodeRole {
     var queueSizes: [(name: String, size: Int, bound: Int)] { [] }
 
     private var ownDeadline: Instant? {
-        [feed.deadline, lease.deadline, saver.deadline].lazy.compactMap { $0 }.min()
+        [feed.deadline, saver.deadline].lazy.compactMap { $0 }.min()
     }
-
-    func glance() -> RaftGlance? { nil }
 
     func checkInvariants() { precondition(barriers.isEmpty, "a barrier was not requested") }
 
     mutating func requestReadIndex(_ number: Ticket, at now: Instant) { barriers.append(number) }
 
-    mutating func sayGoodbye(at now: Instant) { node.stepGossip(.leave, at: now) }
+    mutating func sayGoodbye(at now: Instant) { node.stepGossip(.leave) }
 
     mutating func recallRows(of snapshot: Snapshot) -> [AssignmentEntry] {
         guard let saved = savedRows.take() else {
-            return node.recall.begin(snapshot, deriving: node.gossip.table)
+            return node.recall.begin(snapshot, deriving: node.assignments)
         }
-        return node.recall.begin(snapshot, rows: saved.sortedEntries, node.gossip.table)
+        return node.recall.begin(snapshot, rows: saved.sortedEntries, node.assignments)
     }
 
     mutating func mayConfirmFencing(ofRevision revision: UInt64) -> Bool {
@@ -80,33 +75,48 @@ struct WorkerCore: NodeRole {
         switch input {
         case .wake: onWake(at: now, into: &out)
         case .wallTime: break
-        case .start: followIdentities(at: now, into: &out)
+        case .start:
+            followIdentities(at: now, into: &out)
+            node.requests.append(.fed(index: node.store.appliedIndex))
         case .leave:
             if saver.deadline != nil { saver.noteChange(isUrgent: true) }
             node.stepKubelet(.stopping, at: now)
-        case .feed(let from, false, let frame): onFrame(frame, ofServer: from, at: now, into: &out)
-        case .feed(_, true, _): out.append(.mark("frame of a worker rejected"))
         case .certify(let keys): askServer(.certify(keys), for: .certificates, at: now, into: &out)
         case .viewSaved(let outcome): saver.finish(outcome, at: now)
         case .request(let ticket, let request), .evaluated(let ticket, let request, _):
             onArrival(ticket, request, at: now, into: &out)
         case .cancelled(let ticket):
             if let number = node.pending.number(ofClient: ticket) { node.pending.remove(number) }
-        case .raft, .persisted, .persistFailed, .snapshotSaved, .snapshotFailed, .snapshotWritten,
-            .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable, .call,
-            .scanned, .bootstrap, .usage, .signed, .signedForWorker, .webhookAnswered,
-            .extensionAnswered, .workerProbed:
+        case .snapshotInstalled, .snapshotRefused, .call, .scanned, .bootstrap, .usage, .signed,
+            .signedForWorker, .webhookAnswered, .extensionAnswered, .workerProbed:
             out.append(.mark("input for a server rejected"))
-        case .datagram, .state, .workerGossip, .barrier, .identity, .certificateInstalled, .kubelet,
-            .subnets, .secondaryAddresses, .seeds:
+        case .liveness, .barrier, .identity, .certificateInstalled, .kubelet, .subnets,
+            .secondaryAddresses, .seeds:
             preconditionFailure("take handles this input")
+        }
+    }
+
+    mutating func receive(
+        _ news: LivenessNews, at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        switch news {
+        case .feed(let from, false, let frame): onFrame(frame, ofServer: from, at: now, into: &out)
+        case .feed(_, true, _): out.append(.mark("frame of a worker rejected"))
+        case .leaseAwaitsFeed: feed.hurry(at: now)
+        default: preconditionFailure("a worker has no Raft")
         }
     }
 
     mutating func answer(
         _ inputs: [DaemonInput], at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
-        for input in inputs { step(input, at: now, into: &out) }
+        for input in inputs {
+            switch input {
+            // Rows come by the thousand, and share one update of the rules.
+            case .liveness(.gossip), .liveness(.members): take(input, at: now, into: &out)
+            default: step(input, at: now, into: &out)
+            }
+        }
     }
 
     mutating func settle(at now: Instant, into out: inout Outbox<DaemonEffect>) {
@@ -128,12 +138,12 @@ struct WorkerCore: NodeRole {
         if node.recall.isScheduled, node.kubelet.hasUnadoptedPods { node.recall.hurry(at: now) }
         node.publishRules(into: &out)
         node.renewView(.following)
+        node.sendRequests(into: &out)
         node.resetDeadline()
         node.consider(ownDeadline)
     }
 
     private mutating func onWake(at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        if let deadline = node.gossip.deadline, deadline <= now { node.stepGossip(.wake, at: now) }
         node.loadPolicies()
         if let deadline = node.kubelet.deadline, deadline <= now {
             node.stepKubelet(.wake, at: now)
@@ -163,7 +173,7 @@ struct WorkerCore: NodeRole {
     }
 
     mutating func followIdentities(at now: Instant, into out: inout Outbox<DaemonEffect>) {
-        node.stepGossip(.keep(node.identities.servers.map(\.name)), at: now)
+        node.requests.append(.servers(node.identities.servers.map(\.name)))
     }
 
     mutating func onGossip(
@@ -184,7 +194,7 @@ struct WorkerCore: NodeRole {
             switch effect {
             case .send(let name, let message):
                 node.send(FeedCodec.encode(message), to: name, into: &out)
-            case .greeted(let server): node.stepGossip(.compareWith(server), at: now)
+            case .greeted(let server): node.stepGossip(.compareWith(server))
             case .apply(let entries, let position): apply(entries, at: position)
             case .respond(let ticket, let result):
                 // A requester hears of the changes first, as on a server.
@@ -201,37 +211,28 @@ struct WorkerCore: NodeRole {
         guard let message = try? FeedCodec.decodeServerMessage(frame) else {
             return out.append(.mark("frame of a server rejected"))
         }
-        guard case .lease(let renewal) = message else {
-            let snapshot: Snapshot = node.store.snapshot
-            return withFeed(at: now, into: &out) {
-                $0.receive(message, from: name, snapshot, at: now, into: &$1)
-            }
+        let snapshot: Snapshot = node.store.snapshot
+        withFeed(at: now, into: &out) {
+            $0.receive(message, from: name, snapshot, at: now, into: &$1)
         }
-        let (before, applied): (Instant?, UInt64) = (lease.contact, node.store.appliedIndex)
-        if case .echo(_, let index) = renewal, index > applied { feed.hurry(at: now) }
-        if let response = lease.receive(renewal, from: name, applied: applied, at: now) {
-            node.send(FeedCodec.encode(WorkerMessage.lease(response)), to: name, into: &out)
-        }
-        if let contact = lease.contact, contact != before { node.news.append(.contact(contact)) }
     }
 
     mutating func wakeFeed(at now: Instant, into out: inout Outbox<DaemonEffect>) {
         guard let deadline = ownDeadline, deadline <= now else { return }
         withFeed(at: now, into: &out) { $0.wake(at: now, into: &$1) }
-        if let request = lease.takeRequest(at: now) {
-            let frame: PeerFrame = FeedCodec.encode(WorkerMessage.lease(request))
-            for server in node.identities.servers { node.send(frame, to: server.name, into: &out) }
-        }
         guard saver.begin(node.store.revision, at: now) else { return }
         let uids: Set<String> = Set(node.boundPods.map { Pod($0.1).uid })
         var view: SavedView = SavedView()
         view.tokens = tokens.filter { uids.contains($0.key.podUID) }
-        (view.store, view.table) = (node.store, node.gossip.table)
+        (view.store, view.table) = (node.store, node.assignments)
         tokens = view.tokens
         out.append(.saveView(view))
     }
 
     private mutating func apply(_ entries: [FeedBatch.Entry], at position: FeedBatch.Position) {
+        if position.index != node.store.appliedIndex {
+            node.requests.append(.fed(index: position.index))
+        }
         let changes: [Change] = node.store.merge(
             entries.map { ($0.key, $0.document) }, revision: position.revision,
             index: position.index)

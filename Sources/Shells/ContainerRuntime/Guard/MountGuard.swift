@@ -2,7 +2,7 @@ import Base
 import Foundation
 import Glibc
 package import HostSystem
-package import Kubelet
+package import Leases
 package import Logging
 
 /// The daemon's side of ``WatchdogProcess``: tells it what to guard, and starts one when there is
@@ -36,18 +36,22 @@ package struct MountGuard {
         if hadMounts { try start() }
     }
 
-    /// Returns why the watchdog does not go by these orders; nil when it does.
-    package mutating func watch(_ mounts: [GuardedMount]) -> String? {
-        guard hadMounts || !mounts.isEmpty else { return nil }
+    /// When the watchdog lets which mounts reset the machine, as an earlier daemon has told it.
+    package var inheritedDeadlines: [GuardDeadline] {
+        (file.read() ?? []).map { GuardDeadline(id: $0.path, path: $0.path, end: $0.end) }
+    }
+
+    package mutating func watch(_ mounts: [GuardDeadline]) -> GuardResult {
+        guard hadMounts || !mounts.isEmpty else { return GuardResult(deadlines: []) }
         do throws(ShellError) {
             try file.write(mounts.map { GuardFile.Order(end: $0.end, path: $0.path) })
             hadMounts = !mounts.isEmpty
             if startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true, try file.lock() != nil {
                 try start()
             }
-            return nil
+            return GuardResult(deadlines: mounts)
         } catch {
-            return error.description
+            return GuardResult(deadlines: nil, problem: error.description)
         }
     }
 

@@ -2,7 +2,7 @@ import Base
 import Foundation
 import Glibc
 import HostSystem
-package import Kubelet
+package import Leases
 package import Logging
 
 /// The daemon's side of the guard: tells it what to end, and starts one when there is none. One
@@ -22,19 +22,19 @@ package struct PodGuard {
     }
 
     /// When the guard ends which Pods, as an earlier daemon has told it.
-    package var inheritedEnds: [GuardedPod] {
+    package var inheritedDeadlines: [GuardDeadline] {
         (file.read() ?? []).map { order in
             let name: Substring = order.path.splitBytes(separator: "/").last ?? ""
-            return GuardedPod(
-                uid: String(name.trimmingPrefix("pod")), cgroup: order.path, end: order.end)
+            return GuardDeadline(
+                id: String(name.trimmingPrefix("pod")), path: order.path, end: order.end)
         }
     }
 
-    package mutating func watch(_ pods: [GuardedPod]) -> GuardResult {
-        var written: [GuardedPod]?
+    package mutating func watch(_ pods: [GuardDeadline]) -> GuardResult {
+        var written: [GuardDeadline]?
         do throws(ShellError) {
             if !hasFolder { hasFolder = mkdir(GuardFile.folder, 0o755) == 0 || errno == EEXIST }
-            try file.write(pods.map { GuardFile.Order(end: $0.end, path: $0.cgroup) })
+            try file.write(pods.map { GuardFile.Order(end: $0.end, path: $0.path) })
             written = pods
             if !pods.isEmpty, startedAt.map({ Instant.now - $0 > Self.startMax }) ?? true,
                 try file.lock() != nil
@@ -42,9 +42,9 @@ package struct PodGuard {
                 try start()
                 startedAt = .now
             }
-            return GuardResult(orders: pods)
+            return GuardResult(deadlines: pods)
         } catch {
-            return GuardResult(orders: written, problem: error.description)
+            return GuardResult(deadlines: written, problem: error.description)
         }
     }
 

@@ -2,6 +2,7 @@ import Base
 import Glibc
 import HostSystem
 import Kubelet
+import Leases
 import Synchronization
 
 /// `podmesh guard --watchdog DEVICE FILE`: keeps the watchdog alive while the node may have its
@@ -41,7 +42,9 @@ package struct WatchdogProcess: Sendable {
         repeat {
             let points: [String] = try mountPoints()
             orders = file.read() ?? orders
-            let mounts: [GuardedMount] = orders.map { GuardedMount(path: $0.path, end: $0.end) }
+            let mounts: [GuardDeadline] = orders.map {
+                GuardDeadline(id: $0.path, path: $0.path, end: $0.end)
+            }
             let action: WatchdogAction = WatchdogAction(guarding: mounts, among: points, at: .now)
             if action == .disarm {
                 try watchdog?.disarm()

@@ -3,7 +3,6 @@ import Daemon
 package import NIOCore
 import PeerTransport
 import Store
-import Wire
 
 /// podmesh's side of a load: calls to the Store on the links between machines, see ``StoreCall``.
 package struct StoreLoad: LoadProtocol {

@@ -4,7 +4,6 @@ import Daemon
 import JSON
 import Objects
 import Store
-import Wire
 
 /// What clients ask: calls of the Store on links between machines, and requests of the API with
 /// their paths, queries, selectors and claims.

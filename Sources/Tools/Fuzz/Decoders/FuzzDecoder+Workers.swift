@@ -24,13 +24,19 @@ extension FuzzDecoder {
                 .certify(WorkerRequest.PublicKeys(tlsPEM: "key", gossip: [1], serial: 1)),
             ]
             let others: [WorkerMessage] = [
-                .lease(.request(stamp: 7)), .hello(session: 1), .held(session: 1, []),
+                .hello(session: 1), .held(session: 1, []),
                 .poll(session: 1, batches: 2, requests: 3),
             ]
             return (others + requests.map { .request(session: 1, number: 1, $0) })
-                .map { FeedCodec.encode($0).bytes }
+                .map { FeedCodec.encode($0).bytes } + [LeaseCodec.encode(.request(stamp: 7)).bytes]
         },
-        check: {
-            .roundTrip($0, decode: FeedCodec.decodeWorkerMessage) { FeedCodec.encode($0).bytes }
+        check: { frame in
+            LeaseCodec.takes(frame)
+                ? .roundTrip(frame, decode: LeaseCodec.decodeWorkerMessage) {
+                    LeaseCodec.encode($0).bytes
+                }
+                : .roundTrip(frame, decode: FeedCodec.decodeWorkerMessage) {
+                    FeedCodec.encode($0).bytes
+                }
         })
 }

@@ -76,7 +76,7 @@ struct SmallCluster: Sendable {
             cpuMilli: 4_000, memoryBytes: 8 << 30, ephemeralStorageBytes: 100 << 30)
         turns = [
             .kubelet(.machine(facts)), .kubelet(.runtimeReady(true, message: "")),
-            .kubelet(.contact(.distantFuture)), .kubelet(.volumesChanged([])),
+            .kubelet(.endlessContact), .kubelet(.volumesChanged([])),
             .kubelet(.nodeChanged(nil)), .kubelet(.podsChanged([])),
         ]
         changeLeader()
@@ -176,8 +176,9 @@ struct SmallCluster: Sendable {
         case .configureNetwork(let ticket, let podCIDR):
             runtime.podCIDR = IPv4Network(podCIDR)
             turns.append(.kubelet(.finished(ticket, .success(.done))))
-        case .guardPods(let pods): turns.append(.kubelet(.podsGuarded(GuardResult(orders: pods))))
-        case .podsEnded, .guardMounts, .mayStop, .podFenced, .mark: break
+        case .guardOrders(_, let orders):
+            turns += KubeletInput.endlessLeases(for: orders).map { .kubelet($0) }
+        case .podsEnded, .mayStop, .podFenced, .mark: break
         }
     }
 

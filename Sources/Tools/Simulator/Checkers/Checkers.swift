@@ -1,6 +1,8 @@
 import Base
 import Daemon
+import Gossip
 import Kubelet
+import Liveness
 import Raft
 import Store
 
@@ -33,12 +35,11 @@ struct Checkers {
 
     /// The rule that a machine has just broken, or nil.
     mutating func afterStep(
-        _ machine: VirtualMachine, _ glance: DaemonGlance, of machines: [VirtualMachine],
-        at now: Instant
+        _ machine: VirtualMachine, of machines: [VirtualMachine], at now: Instant
     ) -> String? {
         detection.noteStep(machine, at: now)
         if let rule = detection.look(machines, at: now) { return rule }
-        if !machine.isWorker, let rule = raft.afterStep(machine, glance, others: { machines }) {
+        if !machine.isWorker, let rule = raft.afterStep(machine, others: { machines }) {
             return rule
         }
         stepsSeen += 1
@@ -52,7 +53,9 @@ struct Checkers {
         let pause = isEarly ? Self.stepsBetweenInvariants : Self.stepsBetweenInvariantsLater
         guard sinceInvariants[machine.number] >= pause * invariantsPauseFactor else { return nil }
         sinceInvariants[machine.number] = 0
-        return machine.core?.checkInvariants().map { "\(machine.name): \($0)" }
+        machine.core?.checkInvariants()
+        machine.liveness?.raft?.checkInvariants()
+        return machine.liveness?.gossip.invariantViolation.map { "\(machine.name): \($0)" }
     }
 
     /// A machine starts again from its disk, and must agree with everything once more.

@@ -51,7 +51,7 @@ extension Convergence {
             wanted[entry.key] = entry.value
         }
         for machine in running {
-            guard let table = machine.core?.gossip.table else { continue }
+            guard let table = machine.core?.assignments else { continue }
             var missing = wanted
             for entry in table.sortedEntries where !entry.isTombstone {
                 guard let value = missing.removeValue(forKey: entry.key) else {

@@ -4,6 +4,7 @@ import Gossip
 import Identity
 import JSON
 import Kubelet
+import Liveness
 import Objects
 import Raft
 import Store
@@ -44,11 +45,11 @@ package struct Convergence {
     private var servers: [VirtualMachine] { running.filter { !$0.isWorker } }
 
     private var raft: String? {
-        guard let number = world.leader, let leader = world.machines[number].core?.raftCore else {
+        guard let number = world.leader, let leader = world.machines[number].liveness?.raft else {
             return "no leader"
         }
         for machine in servers {
-            guard let other = machine.core?.raftCore else { continue }
+            guard let other = machine.liveness?.raft else { continue }
             if other.term != leader.term || other.leader != leader.name {
                 return "\(machine.name) does not follow \(leader.name) in term \(leader.term)"
             }
@@ -64,7 +65,7 @@ package struct Convergence {
     private var mesh: String? {
         for machine in running {
             for other in running where other.number != machine.number {
-                guard let member = machine.core?.gossip[other.name], member.status == .alive else {
+                guard let member = machine.liveness?.gossip[other.name], member.status == .alive else {
                     return "\(machine.name) does not see \(other.name) alive"
                 }
             }
@@ -88,10 +89,10 @@ package struct Convergence {
             return "the change of authorities is still \(phase?.rawValue ?? "without keyring")"
         }
         for barred in world.machines where barred.isBarred {
-            if leader.raftCore?.membership.contains(barred.name) == true {
+            if leader.server?.raft.membership.contains(barred.name) == true {
                 return "\(barred.name) is removed and still in the log"
             }
-            for machine in running where machine.core?.gossip[barred.name]?.isLive == true {
+            for machine in running where machine.liveness?.gossip[barred.name]?.isLive == true {
                 return "\(machine.name) still takes \(barred.name) in, which is removed"
             }
             if objects(.nodes).contains(where: { Node($0).name == barred.name.text }) {

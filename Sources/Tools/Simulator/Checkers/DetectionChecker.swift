@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Gossip
+import Liveness
 
 /// SWIM's strong completeness in bounded time (Das and others 2002, §3): a machine that does not
 /// run is not alive for long to any machine that runs, whatever the network does. A verdict
@@ -92,7 +93,7 @@ struct DetectionChecker {
     private mutating func look(
         _ observer: VirtualMachine, _ other: VirtualMachine, at now: Instant
     ) -> String? {
-        guard let health = observer.core?.healthIfLive(other.name) else {
+        guard let health = observer.liveness?.healthIfLive(other.name) else {
             beliefs[observer.number][other.number] = nil
             return nil
         }
@@ -107,7 +108,7 @@ struct DetectionChecker {
         isInDoubt = true
         let local = observer.clock.local(at: now)
         // The level may have decayed once since the suspicion began.
-        let factor = observer.core.map {
+        let factor = observer.liveness.map {
             $0.gossip.suspicionFactor(of: other.name, at: local + Self.suspicionLookBack)
         }
         belief.suspicionFactorMax = max(belief.suspicionFactorMax, factor ?? 1)
@@ -115,7 +116,7 @@ struct DetectionChecker {
         let start = max(
             belief.since, max(lastRan[other.number], lastIdle[observer.number]))
         let (worst, stretch) = (belief.healthMax, belief.suspicionFactorMax)
-        let known = observer.core.map {
+        let known = observer.liveness.map {
             var configuration = $0.gossip.configuration
             configuration.suspicionMin = configuration.suspicionMin * stretch
             // Without a server, nobody tells a worker. Its own round takes twice as long, since

@@ -22,6 +22,8 @@ package enum Fault: Sendable, Hashable {
     case powerCutOfAll(downFor: Span)
     /// The machine stops (SIGSTOP) and goes on.
     case pause(MachineSelector, for: Span)
+    /// One of the daemon's threads stops, and goes on. The machine may be cut off at first.
+    case stall(DaemonThread, MachineSelector, for: Span, cutOffFor: Span? = nil)
     /// Each input takes the machine so long.
     case slow(MachineSelector, perInput: Span, for: Span)
     /// Nobody reaches the machine and it reaches nobody.
@@ -76,6 +78,7 @@ package enum Fault: Sendable, Hashable {
     case boot(Int)
     case startDaemon(Int, life: Int)
     case resume(Int)
+    case release(DaemonThread, Int)
     case hasten(Int)
     case heal(Int)
     case healPath(Int, Int)

@@ -14,6 +14,9 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case daemonKill = "daemon kill"
     case powerCutOfAll = "power cut of all"
     case stall
+    case stateStall = "state loop stalled"
+    case livenessStall = "liveness thread stalled"
+    case hungStateLoop = "hung daemon restarted"
     case slowMachine = "slow machine"
     case gatheredInputs = "inputs gathered"
     // Disks.

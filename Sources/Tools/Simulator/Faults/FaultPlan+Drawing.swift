@@ -89,6 +89,8 @@ extension FaultPlan {
             .isolate(target, for: span), .deafen(target, for: span),
             .cutPath(.leader, target, for: span), .endDaemon(target, downFor: span),
             .pause(target, for: span), .stallDisk(target, for: span), .fillDisk(target, for: span),
+            .stall(.liveness, target, for: span),
+            .stall(.state, target, for: span + .seconds(3), cutOffFor: span),
         ]
         return (span, faults[random.below(faults.count)])
     }
@@ -141,6 +143,8 @@ extension FaultPlan {
         { .endDaemon(target(&$0), downFor: short(&$0)) },
         { .powerCutOfAll(downFor: $0.span(from: .milliseconds(200), to: .seconds(2))) },
         { .pause(target(&$0), for: short(&$0)) },
+        { .stall(.state, target(&$0), for: short(&$0) * ($0.chance(0.2) ? 25 : 4)) },
+        { .stall(.liveness, target(&$0), for: short(&$0)) },
         {
             .slow(
                 target(&$0), perInput: $0.span(from: .microseconds(100), to: .milliseconds(6)),

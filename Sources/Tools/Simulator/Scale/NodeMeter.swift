@@ -8,7 +8,7 @@ package struct NodeUsage: Sendable {
     package var messagesSent: Int = 0
 }
 
-/// Measures a node's steps by a real clock. Each then keeps the node busy for as long in virtual
+/// Measures a node's steps by a real clock. Each then keeps its thread busy for as long in virtual
 /// time, so a run with a meter does not repeat exactly.
 struct NodeMeter {
     let cpuTime: () -> Span
@@ -17,13 +17,13 @@ struct NodeMeter {
 
 extension VirtualMachine {
     /// Accounts for a step that began at that reading of the meter's clock.
-    func chargeStep(since start: Span?, at now: Instant) {
+    func chargeStep(of thread: VirtualThread, since start: Span?, at now: Instant) {
         guard let start, var meter else { return }
         let used: Span = meter.cpuTime() - start
         meter.usage.cpu = meter.usage.cpu + used
         meter.usage.longestStep = max(meter.usage.longestStep, used)
         self.meter = meter
-        busyUntil = max(busyUntil, now + used)
+        thread.busyUntil = max(thread.busyUntil, now + used)
     }
 
     /// Accounts for work on a step's effects, which follows the step.
@@ -32,6 +32,6 @@ extension VirtualMachine {
         let used: Span = meter.cpuTime() - start
         meter.usage.cpu = meter.usage.cpu + used
         self.meter = meter
-        busyUntil = max(busyUntil, now) + used
+        livenessThread.busyUntil = max(livenessThread.busyUntil, now) + used
     }
 }

@@ -111,7 +111,7 @@ struct PreparedCluster {
             random: Random(seed: random.next()))
         var inputs: [KubeletInput] = [
             .wallTime(Self.wall), .machine(World.facts), .runtimeReady(true, message: ""),
-            .contact(.distantFuture), .volumesChanged([]),
+            .endlessContact, .volumesChanged([]),
             .nodeChanged(object(ObjectKey(.nodes, name: node.name.text))),
             .podsChanged(pods.map { ($0, object($0)) }),
         ]
@@ -160,8 +160,8 @@ struct PreparedCluster {
         case .configureNetwork(let ticket, let podCIDR):
             node.runtime.podCIDR = IPv4Network(podCIDR)
             return [.finished(ticket, .success(.done))]
-        case .guardPods(let pods): return [.podsGuarded(GuardResult(orders: pods))]
-        case .podsEnded, .guardMounts, .mayStop, .podFenced, .mark: return []
+        case .guardOrders(_, let orders): return KubeletInput.endlessLeases(for: orders)
+        case .podsEnded, .mayStop, .podFenced, .mark: return []
         }
     }
 

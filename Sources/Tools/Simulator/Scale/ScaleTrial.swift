@@ -2,6 +2,7 @@ package import Base
 import Daemon
 import Gossip
 package import JSON
+import Liveness
 package import Objects
 import Raft
 import Store
@@ -129,7 +130,7 @@ package final class ScaleTrial {
             }
             leaseAgeMax = max(leaseAgeMax, oldestWorkerLease)
             guard let leader else { return false }
-            if detection == nil, leader.core?.healthIfLive(victim.name) == nil {
+            if detection == nil, leader.liveness?.healthIfLive(victim.name) == nil {
                 detection = world.now - start
             }
             return progress.isDone(in: world, leader: leader)
@@ -151,7 +152,7 @@ package final class ScaleTrial {
 
     private var oldestWorkerLease: Span {
         world.machines.compactMap { node in
-            node.core?.workerContact.map { node.clock.local(at: world.now) - $0 }
+            node.liveness?.workerContact.map { node.clock.local(at: world.now) - $0 }
         }.max() ?? .zero
     }
 
@@ -159,10 +160,11 @@ package final class ScaleTrial {
         let fed: [Int] = world.running.compactMap(world.feedServer)
         return world.machines.filter { $0.meter != nil }.compactMap { voter in
             voter.core.map { core in
-                "\(voter.name) has term \(core.raftCore?.term ?? 0), "
+                "\(voter.name) has term \(voter.liveness?.raft?.term ?? 0), "
                     + "index \(core.store.appliedIndex), "
-                    + "\(core.gossip.liveCount) live nodes, \(fed.count { $0 == voter.number }) "
-                    + "feeds, \(voter.meter?.usage.cpu.milliseconds ?? 0) ms of CPU"
+                    + "\(core.gossip.members.liveCount + 1) live nodes, "
+                    + "\(fed.count { $0 == voter.number }) feeds, "
+                    + "\(voter.meter?.usage.cpu.milliseconds ?? 0) ms of CPU"
             }
         }.joined(separator: "; ")
     }
@@ -181,7 +183,7 @@ package final class ScaleTrial {
     }
 
     /// A copy of the leader's cores that can outlive the trial, to weigh it alone.
-    package var leaderState: (any Sendable)? { leader?.core }
+    package var leaderState: (any Sendable)? { leader.map { ($0.core, $0.liveness) } }
 
     private func resetMeters() {
         for node in world.machines { node.meter?.usage = NodeUsage() }
@@ -229,7 +231,7 @@ private struct RepairProgress {
     private func isInformed(_ node: VirtualMachine) -> Bool {
         node.core.map { core in
             replacements.allSatisfy {
-                core.gossip.table.pod($0.namespace, $0.name)?.isReady == true
+                core.assignments.pod($0.namespace, $0.name)?.isReady == true
             }
         } ?? true
     }

@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Gossip
+import Liveness
 import Raft
 import Store
 
@@ -44,6 +45,7 @@ final class SharedState {
         // Services sort last.
         let service: [AssignmentEntry] = rows.last.map { [$0] } ?? []
         let served: [AssignmentEntry] = voters.contains(node.name) ? rows : service
+        node.liveness?.preload(table)
         node.core?.preload(table, serving: served, at: node.clock.local(at: now))
     }
 
@@ -89,7 +91,7 @@ extension World {
         }
         var (obstacle, last): (String?, UInt64?) = (nil, nil)
         let hasStarted: Bool = run(within: .seconds(30), lookingEach: Self.quietSpan) {
-            let raft: RaftCore? = leader.flatMap { machines[$0].core?.raftCore }
+            let raft: RaftCore? = leader.flatMap { machines[$0].liveness?.raft }
             obstacle = raft.map { startObstacle(leader: $0, lastIndex: last) } ?? "no leader"
             last = raft?.lastIndex
             return obstacle == nil
@@ -109,7 +111,8 @@ extension World {
         guard leader.lastIndex == lastIndex else { return "the log grows: \(leader.lastIndex)" }
         let behind: VirtualMachine? = machines.first { node in
             node.core.map {
-                $0.gossip.liveCount == machines.count && $0.store.appliedIndex == lastIndex
+                $0.gossip.members.liveCount + 1 == machines.count
+                    && $0.store.appliedIndex == lastIndex
             } != true
         }
         return behind.map { "\($0.name) lacks members or entries" }

@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Kubelet
+import Liveness
 import Raft
 
 /// What happened, as a digest of everything and as the last things in words.
@@ -18,6 +19,8 @@ struct Trace {
     private enum What {
         case input(DaemonInput)
         case effect(DaemonEffect)
+        case livenessInput(LivenessInput)
+        case livenessEffect(LivenessEffect)
         case note(String)
     }
 
@@ -53,6 +56,21 @@ struct Trace {
         record(Entry(at: now, machine: machine.name.text, what: .effect(effect)))
     }
 
+    mutating func input(_ input: LivenessInput, _ machine: VirtualMachine, at now: Instant) {
+        digest.mix(UInt64(bitPattern: now.nanoseconds))
+        digest.mix(UInt64(machine.number))
+        // A request shows as the state core's effect.
+        if case .request = input { return }
+        guard isKept || sink != nil else { return }
+        record(Entry(at: now, machine: machine.name.text, what: .livenessInput(input)))
+    }
+
+    mutating func effect(_ effect: LivenessEffect, _ machine: VirtualMachine, at now: Instant) {
+        if isDigested { TraceDigest.effect(effect, &digest) }
+        guard isKept || sink != nil, TraceText.isWorthReading(effect) else { return }
+        record(Entry(at: now, machine: machine.name.text, what: .livenessEffect(effect)))
+    }
+
     /// Bytes that a machine sends or writes, once they are encoded.
     mutating func bytes(_ bytes: [UInt8]) { if isDigested { digest.mix(bytes) } }
 
@@ -83,6 +101,8 @@ struct Trace {
             switch entry.what {
             case .input(let input): "< " + TraceText.words(input)
             case .effect(let effect): "> " + TraceText.words(effect)
+            case .livenessInput(let input): "< " + TraceText.words(input)
+            case .livenessEffect(let effect): "> " + TraceText.words(effect)
             case .note(let text): "* " + text
             }
         return TraceText.time(entry.at) + " " + entry.machine + " " + words

@@ -4,6 +4,8 @@ import Daemon
 import Gossip
 import Identity
 import Kubelet
+import Leases
+import Liveness
 import Objects
 import PodRoutes
 import Raft
@@ -16,23 +18,17 @@ import Store
 enum TraceDigest {
     static func input(_ input: DaemonInput, _ digest: inout Digest) {
         switch input {
-        case .datagram(_, _, let payload), .state(_, let payload), .workerGossip(_, _, let payload),
-            .feed(_, _, let payload):
-            digest.mix(UInt64(payload.count))
-        case .raft(let sender, _): digest.mix(sender.text)
         case .request(let ticket, let request), .evaluated(let ticket, let request, _):
             digest.mix(ticket.number)
             digest.mix(request.path)
             digest.mix(request.body)
-        case .persisted(let persistence): digest.mix(persistence.sequence)
         case .wallTime(let time): digest.mix(UInt64(bitPattern: time.seconds))
         case .kubelet(.finished(let ticket, _)): digest.mix(ticket.number)
         case .identity(let ticket, _), .scanned(let ticket, _), .barrier(let ticket):
             digest.mix(ticket.number)
         case .certificateInstalled(let certificate): digest.mix(certificate.serial)
-        case .wake, .start, .snapshotSaved, .snapshotFailed, .snapshotWritten,
-            .snapshotInstalled, .snapshotRefused, .snapshotRead, .snapshotUnavailable,
-            .persistFailed, .call, .cancelled, .bootstrap, .kubelet, .usage, .signed,
+        case .wake, .start, .liveness, .snapshotInstalled, .snapshotRefused, .call, .cancelled,
+            .bootstrap, .kubelet, .usage, .signed,
             .webhookAnswered, .extensionAnswered, .subnets, .secondaryAddresses, .seeds, .leave,
             .signedForWorker, .certify, .viewSaved, .workerProbed:
             break
@@ -41,22 +37,16 @@ enum TraceDigest {
 
     static func effect(_ effect: DaemonEffect, _ digest: inout Digest) {
         switch effect {
-        case .sendDatagram(let name, _, let payload), .sendState(let name, _, let payload):
-            digest.mix(name.text)
-            digest.mix(payload)
+        case .liveness(.guardOrders(_, let orders)):
+            for order in orders.orders { digest.mix(order.id) }
         case .memberForgotten(let name): digest.mix(name.text)
         case .nameConflict(let record): digest.mix(record.address.description)
         case .memberChanged(let member):
             digest.mix(member.name.text)
             digest.mix(UInt64(member.status.rawValue))
-        case .sendRaft(let name, _, _, _), .sendFeed(let name, _, _): digest.mix(name.text)
-        case .persist(let persist): digest.mix(persist.persistence.sequence)
+        case .sendFeed(let name, _, _): digest.mix(name.text)
         case .saveSnapshot(let metadata, _): digest.mix(metadata.index)
-        case .writeSnapshot(_, _, let offset, let bytes):
-            digest.mix(offset)
-            digest.mix(UInt64(bytes.count))
         case .installSnapshot(let metadata): digest.mix(metadata.index)
-        case .readSnapshot(_, _, let offset, _): digest.mix(offset)
         case .respond(let ticket, let response):
             digest.mix(ticket.number)
             digest.mix(response.body)
@@ -83,9 +73,6 @@ enum TraceDigest {
         case .setPolicyRules(let rules): digest.mix(rules.script(replacing: nil))
         case .setRehearsalRules(let rules): digest.mix(rules?.script ?? "")
         case .sweepConnections(let sweep): digest.mix("\(sweep.servers.count) \(sweep.probed)")
-        case .guardPods(let pods):
-            for pod in pods { digest.mix(pod.uid) }
-        case .guardMounts(let mounts): digest.mix(UInt64(mounts.count))
         case .podFenced(let pod): digest.mix(pod.name)
         case .announceAddresses(let addresses):
             for address in addresses { digest.mix(UInt64(address.number)) }
@@ -96,8 +83,23 @@ enum TraceDigest {
             digest.mix(error?.message ?? "")
         case .renewCertificates(let reason): digest.mix(reason.rawValue)
         case .left, .podsEnded, .zoneChanged, .trustChanged, .measureUsage, .signForWorker,
-            .certified, .saveView, .recalled, .probeWorker:
+            .certified, .saveView, .recalled, .probeWorker, .liveness:
             digest.mix(1)
+        }
+    }
+
+    static func effect(_ effect: LivenessEffect, _ digest: inout Digest) {
+        switch effect {
+        case .sendDatagram(let name, _, let payload), .sendState(let name, _, let payload):
+            digest.mix(name.text)
+            digest.mix(payload)
+        case .sendRaft(let name, _, _, _), .sendLease(let name, _, _): digest.mix(name.text)
+        case .persist(let persist): digest.mix(persist.persistence.sequence)
+        case .writeSnapshot(_, _, let offset, _), .readSnapshot(_, _, let offset, _):
+            digest.mix(offset)
+        case .writeGuard(_, let deadlines): for deadline in deadlines { digest.mix(deadline.id) }
+        case .mark(let text): digest.mix(text)
+        case .memberChanged, .tell, .stalled, .exit: digest.mix(1)
         }
     }
 

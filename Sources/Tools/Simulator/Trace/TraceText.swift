@@ -5,6 +5,7 @@ import Daemon
 import Gossip
 import Identity
 import Kubelet
+import Liveness
 import Objects
 import Raft
 import Services
@@ -26,28 +27,14 @@ enum TraceText {
         switch input {
         case .wake: "wake"
         case .wallTime(let time): "wall \(time.rfc3339)"
-        case .datagram(let from, _, let payload): "datagram of \(from), \(payload.count) B"
         case .start(let seeds): "start, seeds \(seeds.map(\.name.text))"
-        case .state(let from, let payload): "state of \(from), \(payload.count) B"
-        case .raft(let from, let message): "raft of \(from): \(words(message))"
-        case .workerGossip(let from, _, let payload): "gossip of \(from), \(payload.count) B"
-        case .feed(let from, true, let frame):
-            "feed of \(from): \(words(try? FeedCodec.decodeWorkerMessage(frame)))"
-        case .feed(let from, false, let frame):
-            "feed of \(from): \(words(try? FeedCodec.decodeServerMessage(frame)))"
+        case .liveness(let news): words(news)
         case .signedForWorker(let call, _, _): "signed for \(call.worker)"
         case .workerProbed(let name, _, let isThere): "probed \(name): \(isThere)"
         case .certify: "new keys"
         case .viewSaved(let outcome): "view \(outcome)"
-        case .persisted(let persistence): "persisted \(persistence.sequence)"
-        case .persistFailed: "the disk refuses writes"
-        case .snapshotSaved(let metadata): "snapshot saved \(metadata.index)"
-        case .snapshotFailed(let metadata): "snapshot \(metadata.index) failed"
-        case .snapshotWritten(let ticket): "snapshot piece \(ticket.number) written"
         case .snapshotInstalled(let metadata, _): "snapshot installed \(metadata.index)"
         case .snapshotRefused(let metadata): "snapshot refused \(metadata.index)"
-        case .snapshotRead(_, let bytes, _): "snapshot read \(bytes.count) B"
-        case .snapshotUnavailable: "snapshot unavailable"
         case .request(let ticket, let request):
             "request \(ticket.number): \(request.method.rawValue) \(request.path) \(request.query)"
         case .evaluated(let ticket, let request, _):
@@ -85,22 +72,14 @@ enum TraceText {
 
     static func words(_ effect: DaemonEffect) -> String {
         switch effect {
-        case .sendDatagram(let name, _, let payload): "datagram to \(name), \(payload.count) B"
+        case .liveness(let request): words(request)
         case .memberChanged(let member): "member \(member.name) is \(member.status)"
-        case .sendState(let name, _, let payload): "state to \(name), \(payload.count) B"
         case .memberForgotten(let name): "member \(name) is forgotten"
         case .nameConflict(let record): "name taken by \(record.address)"
         case .left: "left"
         case .podsEnded: "pods ended"
-        case .sendRaft(let name, _, let message, _): "raft to \(name): \(words(message))"
-        case .persist(let persist):
-            "persist \(persist.persistence.sequence), \(persist.entries.count) entries"
         case .saveSnapshot(let metadata, _): "save snapshot \(metadata.index)"
-        case .writeSnapshot(_, let metadata, let offset, let bytes):
-            "write snapshot \(metadata.index) at \(offset), \(bytes.count) B"
         case .installSnapshot(let metadata): "install snapshot \(metadata.index)"
-        case .readSnapshot(_, let metadata, let offset, _):
-            "read snapshot \(metadata.index) from \(offset)"
         case .respond(let ticket, let response): "respond \(ticket.number): \(response.code)"
         case .barrierPassed(let ticket, let refusal):
             "barrier \(ticket.number) \(refusal == nil ? "passed" : "failed")"
@@ -136,8 +115,6 @@ enum TraceText {
         case .renewCertificates(let reason): "renew for \(reason.rawValue)"
         case .runtime(let ticket, let request): "runtime \(ticket.number): \(brief(request))"
         case .issuePodToken(let ticket, _): "pod token \(ticket.number)"
-        case .guardPods(let pods): "guard \(pods.count) Pods"
-        case .guardMounts(let mounts): "guard \(mounts.count) mounts"
         case .podFenced(let pod): "fenced \(pod.name)"
         case .configureNetwork(_, let podCIDR): "network \(podCIDR)"
         case .setRoutes(let routes): "\(routes.count) routes"
@@ -154,14 +131,14 @@ enum TraceText {
         }
     }
 
-    private static func words(_ message: WorkerMessage?) -> String {
+    static func words(_ message: WorkerMessage?) -> String {
         guard case .request(_, let number, let request) = message else {
             return message.map { String("\($0)".prefix(80)) } ?? "malformed"
         }
         return "request \(number) " + "\(request)".prefix(60)
     }
 
-    private static func words(_ message: ServerMessage?) -> String {
+    static func words(_ message: ServerMessage?) -> String {
         guard case .batch(_, let number, let batch) = message else {
             return message.map { "\($0)" } ?? "malformed"
         }
@@ -171,13 +148,9 @@ enum TraceText {
     /// Datagrams and frames show where they arrive; guards are told again several times a second.
     static func isWorthReading(_ effect: DaemonEffect) -> Bool {
         switch effect {
-        case .sendDatagram, .sendState, .sendRaft, .sendFeed, .zoneChanged, .guardPods: false
+        case .sendFeed, .zoneChanged, .liveness(.guardOrders), .liveness(.survey): false
         default: true
         }
-    }
-
-    private static func words(_ message: RaftMessage) -> String {
-        String(brief(message).prefix(150))
     }
 
     static func brief(_ request: RuntimeRequest) -> String {
@@ -193,5 +166,5 @@ enum TraceText {
         }
     }
 
-    private static func brief(_ value: Any) -> String { String("\(value)".prefix(100)) }
+    static func brief(_ value: Any) -> String { String("\(value)".prefix(100)) }
 }

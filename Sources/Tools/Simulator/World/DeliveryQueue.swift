@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Kubelet
+import Liveness
 import Raft
 
 /// Something that reaches a part of the world at a certain time. Machines are named by their
@@ -9,9 +10,12 @@ import Raft
 ///
 /// What is large and rare stands in a box, so that wake-ups and datagrams are moved in a few words.
 enum Delivery {
-    case wake(machine: Int, life: Int)
-    /// A slow machine is done with an input.
-    case unbusy(machine: Int, life: Int)
+    case wake(machine: Int, life: Int, DaemonThread)
+    /// A slow thread is done with an input.
+    case unbusy(machine: Int, life: Int, DaemonThread)
+    /// The mailbox has something for the thread.
+    case mail(machine: Int, life: Int, DaemonThread)
+    indirect case livenessInput(machine: Int, life: Int, LivenessInput)
     indirect case input(machine: Int, life: Int, DaemonInput)
     case datagram(from: Int, to: Int, [UInt8])
     /// A frame on a link; it is lost when the link broke since it was sent.

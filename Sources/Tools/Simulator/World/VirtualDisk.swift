@@ -115,25 +115,16 @@ struct VirtualDisk {
     }
 
     /// A snapshot is durable, or there is no room for it; returns what the daemon is told.
-    mutating func finish(
-        _ metadata: RaftSnapshotMetadata, _ bytes: [UInt8], isInstall: Bool
-    ) -> DaemonInput {
+    mutating func finish(_ metadata: RaftSnapshotMetadata, _ bytes: [UInt8]) -> Bool {
         guard !isFull else {
             coverage.note(.fullDisk)
-            return isInstall ? .snapshotRefused(metadata) : .snapshotFailed(metadata)
-        }
-        var answer = DaemonInput.snapshotSaved(metadata)
-        if isInstall {
-            guard let store = try? StoreCore(decoding: bytes) else {
-                return .snapshotRefused(metadata)
-            }
-            answer = .snapshotInstalled(metadata, store)
+            return false
         }
         // One that took longer must not replace a newer one.
-        if let snapshot, snapshot.metadata.index > metadata.index { return answer }
+        if let snapshot, snapshot.metadata.index > metadata.index { return true }
         earlier = snapshot
         snapshot = (metadata, CheckedBytes(bytes))
-        return answer
+        return true
     }
 
     /// A piece of the snapshot, nil when another one took its place.

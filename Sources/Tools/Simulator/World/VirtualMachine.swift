@@ -3,6 +3,8 @@ import Daemon
 import Gossip
 import Identity
 import Kubelet
+import Leases
+import Liveness
 import LogCompression
 import Services
 
@@ -12,6 +14,10 @@ final class VirtualMachine {
     let name: MachineName
     var address: String
     var core: DaemonCore?
+    var liveness: LivenessCore?
+    var mailbox: LivenessMailbox = LivenessMailbox(LivenessLimits())
+    let stateThread: VirtualThread = VirtualThread(.state)
+    let livenessThread: VirtualThread = VirtualThread(.liveness)
     /// There is a core. Asking the optional itself would copy what it holds.
     var isUp = false
     var clock: VirtualClock
@@ -62,14 +68,13 @@ final class VirtualMachine {
     var hasSaidGoodbye = false
     /// How long each input takes; zero as long as the machine is not slow.
     var timePerInput = Span.zero
-    var busyUntil = Instant.zero
     /// The power is cut when so many more effects are performed, and comes back after that.
     var crash: (afterEffects: Int, downFor: Span)?
     /// The machines through which it joined.
     var seeds: [GossipSeed] = []
     /// What its guard was told last, and when the guard looks next, in the world's time. Both end
     /// with the power.
-    var guarded: [GuardedPod] = []
+    var guarded: [GuardDeadline] = []
     var guardArmedAt: Instant?
     var hasGuardFailed: Bool = false
     /// Its daemon has taken `api.virtualAddress`.
@@ -80,12 +85,9 @@ final class VirtualMachine {
     private(set) var policyRules = PolicyRules()
     /// How late the guard is.
     let guardDelay: Span
-    /// What arrived while the machine was paused or busy, in order.
-    var backlog: [Delivery] = []
-    /// What the shell gathers for one step; nil when each input gets its own.
+    /// What the shells gather for one step; nil when each input gets its own.
     var gathered: [DaemonInput]?
-    /// When the armed wake-up comes, in the world's time.
-    var armedAt: Instant?
+    var gatheredForLiveness: [LivenessInput]?
     /// When the core was last told the calendar's time, on the local clock.
     var wallToldAt: Instant?
 
@@ -119,7 +121,15 @@ final class VirtualMachine {
     }
 
     /// A slow machine is at work, or has work waiting.
-    var isBusy: Bool { !backlog.isEmpty || timePerInput > .zero }
+    var isBusy: Bool { isBusy(livenessThread) }
+
+    func isBusy(_ thread: VirtualThread) -> Bool {
+        thread.isStalled || !thread.backlog.isEmpty || timePerInput > .zero
+    }
+
+    var threads: [VirtualThread] { [stateThread, livenessThread] }
+
+    subscript(kind: DaemonThread) -> VirtualThread { kind == .state ? stateThread : livenessThread }
 
     /// The daemon runs and is not stopped by a signal.
     var isRunning: Bool { isUp && !isPaused }

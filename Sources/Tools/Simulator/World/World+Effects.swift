@@ -6,10 +6,10 @@ import Daemon
 import Gossip
 import Identity
 import Kubelet
+import Liveness
 import Objects
 import Raft
 import Store
-import Wire
 
 extension World {
     /// Does what a core wants; a new effect does not compile until it is handled here.
@@ -17,17 +17,12 @@ extension World {
         trace.effect(effect, machine, at: now)
         let (number, life) = (machine.number, machine.life)
         switch effect {
-        case .sendDatagram(let name, let address, let payload):
-            send(datagram: payload, from: machine, to: peer(name, at: address.ip))
-        case .sendState(let name, let address, let payload):
-            send(PeerFrame(.state, payload), from: machine, to: peer(name, at: address.ip))
+        case .liveness(let request): machine.mailbox.post(request)
         case .memberForgotten(let name): machine.peers[name] = nil
         case .nameConflict(let record):
             fail("\(machine.name) gives way to another machine of its name: \(record)")
         case .memberChanged(let member): onMemberChanged(member, machine)
         case .left: machine.hasSaidGoodbye = true
-        case .sendRaft(let name, let address, let message, let compresses):
-            send(message, compresses: compresses, from: machine, to: peer(name, at: address.ip))
         case .identityAnswered(let ticket, let error):
             onIdentityAnswered(ticket, error, on: machine)
         case .trustChanged: updateTrust(of: machine)
@@ -38,16 +33,10 @@ extension World {
         case .probeWorker(let name, let address): probe(name, at: address, from: machine)
         case .certified(let result): if case .success = result { rotateStorageKey(of: number) }
         case .saveView(let view): save(view, on: machine)
-        case .persist(let persist): write(persist, on: machine)
         case .saveSnapshot(let metadata, let store):
             save(metadata, store.encode(), machine, isInstall: false)
-        case .writeSnapshot(let ticket, let metadata, let offset, let bytes):
-            writeSnapshot(ticket, metadata, bytes, at: offset, on: machine)
         case .installSnapshot(let metadata):
             save(metadata, machine.disk.incoming, machine, isInstall: true)
-        case .readSnapshot(let ticket, let metadata, let offset, let countMax):
-            let read = machine.disk.read(metadata, offset: offset, countMax: countMax)
-            answer(read, ticket, of: machine)
         case .respond(let ticket, let response): answer(ticket, .response(response))
         case .barrierPassed(let ticket, let error): resumeRead(ticket, refusal: error, on: machine)
         case .scan(let ticket, let scan): run(scan, ticket, on: machine)
@@ -70,29 +59,16 @@ extension World {
         case .probeExtension(let ticket, let probe): refuse(probe, ticket, of: machine)
         case .podsEnded: queue.add(.input(machine: number, life: life, .leave), at: now)
         case .runtime(let ticket, let request): begin(request, ticket, on: machine)
-        case .guardPods(let pods): guardPods(pods, on: machine)
         case .issuePodToken(let ticket, let issue): sign(issue, ticket, on: machine)
         case .configureNetwork(let ticket, let range): configureNetwork(range, ticket, of: machine)
         case .setPolicyRules(let rules): machine.load(rules)
         case .sweepConnections(let sweep): sweepConnections(sweep, on: machine)
         case .podFenced: disturbances.fencedPods += 1
-        case .setRoutes, .setProxyRules, .setRehearsalRules, .zoneChanged, .guardMounts, .recalled:
-            break
+        case .setRoutes, .setProxyRules, .setRehearsalRules, .zoneChanged, .recalled: break
         case .announceAddresses(let addresses): machine.announced = addresses
         case .holdVirtualAddress(let holds): machine.holdsVirtualAddress = holds
         case .mark(let text): checkers.marks[text, default: 0] += 1
         }
-    }
-
-    private func answer(
-        _ read: (bytes: [UInt8], isLast: Bool)?, _ ticket: Ticket, of machine: VirtualMachine
-    ) {
-        let answer: DaemonInput =
-            read.map { .snapshotRead(ticket, bytes: $0.bytes, isLast: $0.isLast) }
-            ?? .snapshotUnavailable(ticket)
-        queue.add(
-            .input(machine: machine.number, life: machine.life, answer),
-            at: now + syncTime(machine))
     }
 
     /// It takes long enough for writes to come between.
@@ -153,7 +129,7 @@ extension World {
     }
 
     /// Who receives what is sent to that address, if the seal is for him.
-    private func peer(_ name: MachineName, at ip: String) -> VirtualMachine? {
+    func peer(_ name: MachineName, at ip: String) -> VirtualMachine? {
         // Where machines are few, to compare their short names is faster than to hash one.
         let found: VirtualMachine? =
             machines.count <= 16
@@ -162,12 +138,8 @@ extension World {
     }
 
     func onMemberChanged(_ member: GossipMember, _ machine: VirtualMachine) {
-        if member.status == .suspect || member.status == .failed { disturbances.suspicions += 1 }
-        if member.isLive {
-            machine.peers[member.name] = GossipSeed(name: member.name, address: member.address)
-        } else if let peer = numbers[member.name] {
-            network.breakLink(machine.number, peer)
-        }
+        guard member.isLive else { return }
+        machine.peers[member.name] = GossipSeed(name: member.name, address: member.address)
     }
 
     /// What a shell does with fresh keys, without keys.
@@ -191,58 +163,6 @@ extension World {
         return MachineRecord.Certified(
             serial: machine.core?.identities.nextSerial(of: name, at: wall) ?? 1,
             authority: issuing.id, issuedAt: wall, expiry: wall + IdentityBook.certificateLifetime)
-    }
-
-    // MARK: The disk
-
-    private func write(_ persist: RaftPersist, on machine: VirtualMachine) {
-        let records = sharing == nil ? persist.records.map { $0.encoded() } : []
-        for record in records { trace.bytes(record) }
-        guard machine.disk.persist(persist, records: records) else { return }
-        queue.add(.synced(machine: machine.number, boot: machine.boot), at: now + syncTime(machine))
-    }
-
-    private func writeSnapshot(
-        _ ticket: Ticket, _ metadata: RaftSnapshotMetadata, _ bytes: [UInt8], at offset: UInt64,
-        on machine: VirtualMachine
-    ) {
-        let isWritten: Bool = machine.disk.write(bytes, at: offset)
-        let result: DaemonInput = isWritten ? .snapshotWritten(ticket) : .snapshotRefused(metadata)
-        queue.add(
-            .input(machine: machine.number, life: machine.life, result),
-            at: now + syncTime(machine))
-    }
-
-    func syncTime(_ machine: VirtualMachine) -> Span {
-        let time = machine.random.span(from: plan.disk.syncMin, to: plan.disk.syncMax)
-        guard now < machine.disk.stalledUntil else { return time }
-        coverage.note(.diskStall)
-        return machine.disk.stalledUntil - now + time
-    }
-
-    func finishSync(_ machine: VirtualMachine, _ boot: Int) {
-        guard machine.boot == boot else { return }
-        let hadFailed = machine.disk.hasFailed
-        let (durable, isBusy) = machine.disk.finishSync(&machine.random)
-        if machine.disk.hasFailed, !hadFailed { return give(.persistFailed, to: machine) }
-        if isBusy {
-            queue.add(
-                .synced(machine: machine.number, boot: boot), at: now + syncTime(machine))
-        }
-        for persistence in durable { give(.persisted(persistence), to: machine) }
-    }
-
-    private func save(
-        _ metadata: RaftSnapshotMetadata, _ bytes: [UInt8], _ machine: VirtualMachine,
-        isInstall: Bool
-    ) {
-        // One thread writes snapshots, one after the other.
-        let at = max(now, machine.snapshotsWrittenAt) + syncTime(machine) * 5
-        machine.snapshotsWrittenAt = at
-        queue.add(
-            .snapshotSynced(
-                machine: machine.number, boot: machine.boot, metadata, bytes,
-                isInstall: isInstall), at: at)
     }
 
     // MARK: The runtime

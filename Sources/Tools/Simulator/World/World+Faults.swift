@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import Kubelet
+import Liveness
 import Objects
 import Raft
 
@@ -9,7 +10,7 @@ extension World {
     package var leader: Int? {
         var newest: (number: Int, term: UInt64)?
         for machine in machines where machine.isRunning {
-            guard let raft = machine.core?.glance().raft, raft.role == .leader else { continue }
+            guard let raft = machine.liveness?.glance(), raft.role == .leader else { continue }
             if raft.term >= newest?.term ?? 0 { newest = (machine.number, raft.term) }
         }
         return newest?.number
@@ -58,8 +59,8 @@ extension World {
     package func hit(_ fault: Fault) {
         if !fault.isPartOfOutage { checkers.outages.noteTrouble(at: now) }
         switch fault {
-        case .crash, .crashAfterEffects, .endDaemon, .powerCutOfAll, .pause, .slow, .jumpClock,
-            .endContainer:
+        case .crash, .crashAfterEffects, .endDaemon, .powerCutOfAll, .pause, .stall, .slow,
+            .jumpClock, .endContainer:
             hitMachine(fault)
         case .isolate, .deafen, .cutPath, .flap, .delay: hitNetwork(fault)
         case .stallDisk, .fillDisk, .flipBit, .loseDisk, .loseSynced, .join, .leave, .remove,
@@ -98,6 +99,12 @@ extension World {
             guard let number = target(selector, .stall) else { return }
             pause(number)
             schedule(.resume(number), after: span)
+        case .stall(let thread, let selector, let span, let outage):
+            let kind: FaultKind = thread == .state ? .stateStall : .livenessStall
+            guard let number = target(selector, kind) else { return }
+            stall(thread, of: number)
+            schedule(.release(thread, number), after: span)
+            if let outage { hit(.isolate(.machine(number), for: outage)) }
         case .slow(let selector, let perInput, let span):
             guard let number = target(selector, nil, "slow") else { return }
             slow(number, perInput: perInput)
@@ -196,6 +203,7 @@ extension World {
         case .startDaemon(let number, let life):
             if machines[number].life == life { startDaemon(machines[number]) }
         case .resume(let number): resume(number)
+        case .release(let thread, let number): release(thread, of: number)
         case .hasten(let number): machines[number].timePerInput = .zero
         case .heal(let number): heal(number)
         case .healPath(let from, let to): network.heal(from, to, at: now, into: &queue)
@@ -272,6 +280,7 @@ extension World {
             machine.disk.stalledUntil = now
             network.delay(machine.number, by: .zero)
             resume(machine.number)
+            for thread in machine.threads { release(thread.kind, of: machine.number) }
             heal(machine.number)
             (machine.disk.isFull, machine.hasGuardFailed) = (false, false)
             if machine.isLost { continue }

@@ -1,20 +1,29 @@
 import Base
 import Daemon
 import Kubelet
+import Leases
+import Liveness
 
 /// The guard of a machine: a process beside the daemon, which ends fenced Pods when their lease is
 /// over, whether the daemon runs, is stopped, or is gone.
 extension World {
-    func guardPods(_ pods: [GuardedPod], on machine: VirtualMachine) {
+    /// No simulated machine has a watchdog.
+    func writeGuard(_ kind: GuardKind, _ deadlines: [GuardDeadline], on machine: VirtualMachine) {
         let result: GuardResult =
             machine.hasGuardFailed
-            ? GuardResult(orders: nil, problem: "read-only file system") : GuardResult(orders: pods)
-        queue.add(
-            .input(machine: machine.number, life: machine.life, .kubelet(.podsGuarded(result))),
-            at: now)
+            ? GuardResult(deadlines: nil, problem: "read-only file system")
+            : GuardResult(deadlines: deadlines)
+        let input: LivenessInput = .guardWritten(kind, result)
+        queue.add(.livenessInput(machine: machine.number, life: machine.life, input), at: now)
         guard !machine.hasGuardFailed else { return coverage.note(.guardFailure) }
-        machine.guarded = pods
+        if kind == .pods { machine.guarded = deadlines }
         armGuard(of: machine)
+    }
+
+    /// Whether the node's guard would let any fenced Pod run.
+    package func hasLease(on number: Int) -> Bool {
+        let local: Instant = machines[number].clock.local(at: now)
+        return machines[number].guarded.contains { $0.end > local }
     }
 
     private func armGuard(of machine: VirtualMachine) {
@@ -29,7 +38,7 @@ extension World {
     func wakeGuard(of machine: VirtualMachine) {
         machine.guardArmedAt = nil
         let local = machine.clock.local(at: now)
-        let over = machine.guarded.filter { $0.end <= local }.map(\.uid)
+        let over = machine.guarded.filter { $0.end <= local }.map(\.id)
         guard !over.isEmpty else { return armGuard(of: machine) }
         for container in machine.runtime.containersInOrder
         where container.isLive && over.contains(container.podUID) {

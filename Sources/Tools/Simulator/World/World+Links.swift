@@ -1,5 +1,6 @@
 import Base
 import Daemon
+import Liveness
 import LogCompression
 import Raft
 import Wire
@@ -102,13 +103,15 @@ extension World {
             acceptsFrame(from: machines[from], link: link, at: machines[to])
         else { return }
         let (sender, bytes): (MachineName, [UInt8]) = (machines[from].name, frame.content.bytes)
-        let isWorker: Bool = machines[from].isWorker
+        let (isWorker, receiver): (Bool, VirtualMachine) = (machines[from].isWorker, machines[to])
         switch frame.content.kind {
         case .state where isWorker:
-            return give(.workerGossip(from: sender, address: nil, payload: bytes), to: machines[to])
-        case .state: return give(.state(from: sender, payload: bytes), to: machines[to])
+            return give(
+                liveness: .workerGossip(from: sender, address: nil, payload: bytes), to: receiver)
+        case .state: return give(liveness: .state(from: sender, payload: bytes), to: receiver)
         case .feed, .lease:
-            return give(.feed(from: sender, isWorker: isWorker, frame: bytes), to: machines[to])
+            return give(
+                liveness: .feed(from: sender, isWorker: isWorker, frame: bytes), to: receiver)
         case .log, .entries: break
         }
         if let (connection, sequence) = frame.place {
@@ -122,7 +125,7 @@ extension World {
             let message: RaftMessage =
                 try frame.place?.connection.decompressor.message(in: bytes)
                 ?? RaftCodec.decode(bytes)
-            give(.raft(from: sender, sharing?.shared(message) ?? message), to: machines[to])
+            give(liveness: .raft(from: sender, sharing?.shared(message) ?? message), to: receiver)
         } catch {
             fail("a Raft message of \(sender) cannot be decoded: \(error)")
         }

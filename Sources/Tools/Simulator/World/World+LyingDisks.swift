@@ -1,5 +1,6 @@
 package import Base
 import Daemon
+import Liveness
 import Raft
 
 /// Disks that lose what they had called durable.
@@ -34,7 +35,7 @@ extension World {
             $0.number != machine.number && !$0.isLost && $0.disk.keeps(last)
         }
         return machines.allSatisfy { observer in
-            guard let membership = observer.core?.raftCore?.membership else { return true }
+            guard let membership = observer.liveness?.raft?.membership else { return true }
             return [membership.voters, membership.outgoing].allSatisfy { voters in
                 voters.count { name in keepers.contains { $0.name == name } } * 2 > voters.count
                     || voters.isEmpty

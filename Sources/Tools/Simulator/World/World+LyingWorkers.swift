@@ -3,6 +3,7 @@ import Daemon
 import Gossip
 import JSON
 import Kubelet
+import Liveness
 import Objects
 import Wire
 
@@ -30,7 +31,7 @@ extension World {
         guard liar.isRunning, now < liar.lies.until else { return }
         schedule(.lieAgain(number), after: Self.liePause)
         let victim: VirtualMachine = machines[random.below(machines.count)]
-        guard victim !== liar, var record = liar.core?.gossip[victim.name]
+        guard victim !== liar, var record = liar.liveness?.gossip[victim.name]
         else { return }
         let incarnation: UInt64 = random.chance(0.5) ? record.incarnation : 1 << 53
         var rumors: [Rumor] = [

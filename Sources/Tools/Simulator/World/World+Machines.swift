@@ -4,6 +4,8 @@ import Control
 import Daemon
 import Gossip
 import Kubelet
+import Leases
+import Liveness
 import LogCompression
 import Objects
 import Raft
@@ -30,15 +32,19 @@ extension World {
         guard machine.isPowered, !machine.isUp else { return }
         machine.life += 1
         // What a slow machine has put off waited for a wake-up of the life before.
-        requeueBacklog(of: machine)
-        machine.armedAt = nil
+        for thread in machine.threads {
+            requeueBacklog(of: thread)
+            thread.reset()
+        }
         machine.wallToldAt = nil
         do {
             let (restored, store) =
                 try (machine.isWorker ? nil : sharing?.start) ?? machine.disk.restore()
             let saved: SavedView? = try machine.savedView.map(SavedView.init(decoding:))
-            machine.core = DaemonCore(
-                configuration: configuration(of: machine), restored: restored, store: store,
+            let settings: DaemonConfiguration = configuration(of: machine)
+            machine.mailbox = LivenessMailbox(settings.limits.liveness)
+            (machine.core, machine.liveness) = DaemonCore.make(
+                configuration: settings, restored: restored, store: store,
                 saved: saved ?? SavedView(), random: Random(seed: machine.random.next()),
                 now: machine.clock.local(at: now), wallTime: machine.clock.wall(at: now))
             machine.isUp = true
@@ -53,7 +59,7 @@ extension World {
         let peers = machine.peers.keys.sorted().compactMap { machine.peers[$0] }
         var seeds = peers + machine.seeds.filter { machine.peers[$0.name] == nil }
         if seeds.isEmpty, machine.number != 0 { seeds = [seed(machines[0])] }
-        give(.kubelet(.guardInherited(machine.guarded)), to: machine)
+        give(liveness: .guardInherited(.pods, machine.guarded), to: machine)
         give(.subnets([IPv4Network("10.0.0.0/16")].compactMap { $0 }), to: machine)
         give(.start(seeds: seeds), to: machine)
         if machine.number == 0 { give(.bootstrap(firstDocuments), to: machine) }
@@ -109,15 +115,15 @@ extension World {
         checkers.outages.noteTrouble(at: now)
         machine.holdsVirtualAddress = false
         machine.announced = []
-        machine.core = nil
+        (machine.core, machine.liveness) = (nil, nil)
         machine.trust = VirtualTrust()
         machine.front = VirtualFront()
         machine.compressor = LogCompressor()
         machine.isUp = false
         machine.life += 1
         machine.isPaused = false
-        machine.backlog = []
-        machine.gathered = nil
+        for thread in machine.threads { thread.reset() }
+        (machine.gathered, machine.gatheredForLiveness) = (nil, nil)
         machine.crash = nil
         machine.hasSaidGoodbye = false
         machine.snapshotsWrittenAt = now
@@ -191,8 +197,13 @@ extension World {
             daemon.limits.rowReviewMax = 16
             // Small clusters get leaders with a standby cache and compression, and without.
             if machine.number % 3 != 2 {
-                (daemon.limits.standbyObjectsMin, daemon.limits.compressionMembersMin) = (0, 0)
+                daemon.limits.standbyObjectsMin = 0
+                daemon.limits.liveness.compressionMembersMin = 0
             }
+            // Few entries make a backlog here, and few messages a turn.
+            let weight: Int = daemon.limits.liveness.messageWeight
+            if machine.number % 2 == 1 { daemon.limits.liveness.turnWeightMax = 4 * weight }
+            daemon.limits.liveness.leaderBacklogMax = 16 * weight
             daemon.api.limits.scanObjectsMin = 4
         } else {
             // Nodes that share their state have no disk for a snapshot.

@@ -2,6 +2,7 @@ package import Base
 package import Daemon
 import Gossip
 import Kubelet
+import Liveness
 import Objects
 import Raft
 
@@ -22,7 +23,7 @@ extension World {
 
     /// The voters as the leader sees them, by number.
     package var voters: [Int] {
-        guard let leader, let membership = machines[leader].core?.raftCore?.membership
+        guard let leader, let membership = machines[leader].liveness?.raft?.membership
         else { return [] }
         return membership.voters.compactMap { numbers[$0] }.sorted()
     }
@@ -44,7 +45,7 @@ extension World {
 
     /// Whether the node votes or leads, by its own log.
     package func hasVote(_ number: Int) -> Bool {
-        guard let raft = machines[number].core?.raftCore else { return false }
+        guard let raft = machines[number].liveness?.raft else { return false }
         return raft.role != .follower || raft.membership.isVoter(raft.name)
     }
 
@@ -102,7 +103,7 @@ extension World {
     func mayLose(_ number: Int) -> Bool {
         guard leader != nil, machines.count < machinesMax else { return false }
         return machines.allSatisfy { machine in
-            guard let membership = machine.core?.raftCore?.membership else { return true }
+            guard let membership = machine.liveness?.raft?.membership else { return true }
             // Of a joint membership both halves must go on deciding.
             return [membership.voters, membership.outgoing].allSatisfy { voters in
                 let lost = voters.filter { name in

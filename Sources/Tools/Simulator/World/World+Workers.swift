@@ -5,6 +5,7 @@ import Gossip
 import Identity
 import JSON
 import Kubelet
+import Liveness
 import Objects
 import Store
 import Wire
@@ -20,7 +21,7 @@ extension World {
 
     /// Whether the observer's gossip has the node as alive or suspect.
     package func isLive(_ number: Int, for observer: Int) -> Bool {
-        machines[observer].core?.healthIfLive(machines[number].name) != nil
+        machines[observer].liveness?.healthIfLive(machines[number].name) != nil
     }
 
     /// The keys of all documents that the node holds.

@@ -3,9 +3,10 @@ package import Base
 import Daemon
 import Gossip
 import Kubelet
+import Liveness
 import Raft
 
-/// A whole cluster in one value of time: machines with the real ``DaemonCore``, and a network,
+/// A whole cluster in one value of time: machines with a daemon's real cores, and a network,
 /// disks, container runtimes and clients that obey one seed.
 ///
 /// A plain loop takes what is due from a queue and hands it over; nothing else ever happens.
@@ -59,7 +60,8 @@ package final class World {
     let machinesMax: Int
     /// What machines are called, with their number.
     private let prefix: String
-    private var outbox = Outbox<DaemonEffect>()
+    var outbox = Outbox<DaemonEffect>()
+    var livenessOutbox: Outbox<LivenessEffect> = Outbox()
 
     /// - Parameter plan: its knobs hold from the start; its faults are scheduled by the caller.
     /// - Parameter workers: how many machines there are besides, as workers.
@@ -148,8 +150,8 @@ package final class World {
     // MARK: Deliveries
 
     private func deliver(_ delivery: Delivery) {
-        if let number = delivery.machine, machines[number].isPaused || machines[number].isBusy,
-            isPutOff(delivery, machines[number])
+        if let (number, thread) = delivery.recipient,
+            isPutOff(delivery, machines[number], machines[number][thread])
         {
             return
         }
@@ -158,16 +160,14 @@ package final class World {
 
     func act(on delivery: Delivery) {
         switch delivery {
-        case .wake(let number, let life):
-            let machine = machines[number]
-            guard machine.life == life, machine.armedAt.map({ $0 <= now }) == true else { return }
-            machine.armedAt = nil
-            // Most deadlines have moved on by then, as an election's does with each heartbeat.
-            guard isDue(machine) else { return arm(machine) }
-            give(.wake, to: machine)
-        case .unbusy(let number, let life):
-            guard machines[number].life == life else { return }
-            workOff(machines[number])
+        case .wake(let number, let life, let thread):
+            if machines[number].life == life { wake(machines[number][thread], machines[number]) }
+        case .unbusy(let number, let life, let thread):
+            if machines[number].life == life { workOff(machines[number][thread], machines[number]) }
+        case .mail(let number, let life, let thread):
+            if machines[number].life == life { takeMail(thread, machines[number]) }
+        case .livenessInput(let number, let life, let input):
+            if machines[number].life == life { give(liveness: input, to: machines[number]) }
         case .input(let number, let life, let input):
             guard machines[number].life == life else { return }
             give(input, to: machines[number])
@@ -176,7 +176,7 @@ package final class World {
             guard acceptsDatagram(from: sender, at: machines[to]) else { return }
             let address = PeerAddress(ip: sender.address, port: Self.meshPort)
             give(
-                sender.isWorker
+                liveness: sender.isWorker
                     ? .workerGossip(from: sender.name, address: address, payload: payload)
                     : .datagram(from: sender.name, address: address, payload: payload),
                 to: machines[to])
@@ -184,11 +184,8 @@ package final class World {
         case .switching(let event): networkSwitch?.handle(event, &network, at: now, into: &queue)
         case .synced(let number, let boot): finishSync(machines[number], boot)
         case .snapshotSynced(let number, let boot, let metadata, let bytes, let isInstall):
-            let machine = machines[number]
-            guard machine.boot == boot else { return }
-            let answer = machine.disk.finish(metadata, bytes, isInstall: isInstall)
-            if case .snapshotInstalled = answer { coverage.note(.snapshotInstall) }
-            give(answer, to: machine)
+            guard machines[number].boot == boot else { return }
+            finishSnapshot(metadata, bytes, isInstall: isInstall, on: machines[number])
         case .viewSynced(let number, let life, let bytes):
             if machines[number].life == life { finishSaving(bytes, on: machines[number]) }
         case .storageKeyWritten(let number, let life, let write):
@@ -212,118 +209,26 @@ package final class World {
         }
     }
 
-    /// One step of a machine's core, and what it wants done, in order.
-    func give(_ input: DaemonInput, to machine: VirtualMachine) {
-        guard machine.gathered == nil else {
-            machine.gathered?.append(input)
-            return
-        }
-        guard machine.isUp else { return }
-        trace.input(input, machine, at: now)
-        let local = tellTime(machine)
-        let start: Span? = machine.meter?.cpuTime()
-        machine.core?.step(input, at: local, into: &outbox)
-        machine.chargeStep(since: start, at: now)
-        finishStep(of: machine)
-    }
-
-    /// Several inputs that arrived together.
-    func give(_ inputs: [DaemonInput], to machine: VirtualMachine) {
-        guard machine.isUp, !inputs.isEmpty else { return }
-        for input in inputs { trace.input(input, machine, at: now) }
-        let local = tellTime(machine)
-        let start: Span? = machine.meter?.cpuTime()
-        machine.core?.step(inputs, at: local, into: &outbox)
-        machine.chargeStep(since: start, at: now)
-        finishStep(of: machine)
-    }
-
-    /// Tells the core the calendar's time when it is due; returns the local clock's.
-    private func tellTime(_ machine: VirtualMachine) -> Instant {
-        let local = machine.clock.local(at: now)
-        if machine.wallToldAt.map({ local - $0 >= Self.wallTimePeriod }) ?? true {
-            machine.wallToldAt = local
-            machine.core?.step(.wallTime(machine.clock.wall(at: now)), at: local, into: &outbox)
-        }
-        return local
-    }
-
-    private func finishStep(of machine: VirtualMachine) {
-        steps += 1
-        if steps % 1_024 == 0, steps >= stepsMax {
-            fail("after \(steps) steps there is still no rest", .liveness)
-        }
-        // Before its effects: a machine that dies between two of them has told of changes already.
-        guard let glance = machine.core?.glance() else { return }
-        if !machine.isWorker {
-            noteChanges(of: machine, at: glance.revision)
-            sharing?.shareStore(of: machine, at: glance.appliedIndex)
-        }
-        perform(of: machine)
-        guard machine.isUp else { return }
-        arm(machine)
-        if machine.hasSaidGoodbye { return finishGoodbye(machine) }
-        if !machine.isWorker { agents?.follow(machine) }
-        if checkers.outages.isDue(at: now) { checkOutage() }
-        if checkers.localData.isDue(at: now) { checkLocalData() }
-        if let rule = checkers.afterStep(machine, glance, of: machines, at: now) { fail(rule) }
-    }
-
-    /// Performs the effects of a step, as far as the machine lives to do so.
-    private func perform(of machine: VirtualMachine) {
-        var effects = outbox.take()
-        defer { outbox.recycle(&effects) }
-        for effect in effects {
-            if let crash = machine.crash {
-                guard crash.afterEffects > 0 else {
-                    coverage.note(.crashBetweenEffects)
-                    self.crash(machine.number)
-                    return schedule(.boot(machine.number), after: crash.downFor)
-                }
-                machine.crash?.afterEffects -= 1
-            }
-            perform(effect, of: machine)
-        }
-    }
-
-    private func isDue(_ machine: VirtualMachine) -> Bool {
-        guard let deadline = machine.core?.deadline else { return false }
-        return deadline <= machine.clock.local(at: now)
-    }
-
-    private func arm(_ machine: VirtualMachine) {
-        guard let deadline = machine.core?.deadline else { return }
-        let at = max(now, machine.clock.world(atLocal: deadline))
-        if let armed = machine.armedAt, armed <= at { return }
-        guard at < .distantFuture else { return }
-        machine.armedAt = at
-        queue.add(.wake(machine: machine.number, life: machine.life), at: at)
-    }
-
-    /// Machines that talk without end would take all the steps there are: busy ones take some
-    /// hundred a second. When hundreds start at once, each hears of every other many times.
-    private var stepsMax: Int {
-        let start: Int = max(1_000_000, 40 * machinesMax * machinesMax)
-        return start + Int((now - .zero).seconds) * 300 * machinesMax
-    }
     /// How many machines may come in place of others, or besides them.
     private static let newcomersMax = 8
-    private static let wallTimePeriod = Span.milliseconds(100)
     static let meshPort: UInt16 = 7946
     static let raftPort: UInt16 = 7947
     static let apiPort: UInt16 = 6443
 }
 
 extension Delivery {
-    /// The machine that must not be paused or busy to take it.
-    fileprivate var machine: Int? {
+    /// The machine and thread that must not be paused or busy to take it.
+    fileprivate var recipient: (Int, DaemonThread)? {
         switch self {
-        case .wake(let machine, _), .input(let machine, _, _), .datagram(_, let machine, _),
+        case .wake(let machine, _, let thread), .mail(let machine, _, let thread): (machine, thread)
+        case .livenessInput(let machine, _, _), .datagram(_, let machine, _),
             .frame(_, let machine, _, _), .synced(let machine, _),
-            .snapshotSynced(let machine, _, _, _, _), .operation(let machine, _, _, _, _),
+            .snapshotSynced(let machine, _, _, _, _):
+            (machine, .liveness)
+        case .input(let machine, _, _), .operation(let machine, _, _, _, _),
             .containerEnds(let machine, _, _, _), .viewSynced(let machine, _, _),
             .call(let machine, _, _):
-            machine
+            (machine, .state)
         case .clientResumes, .clientGivesUp, .response, .request, .fault, .unbusy, .guardWakes,
             .storageKeyWritten, .front, .switching:
             nil

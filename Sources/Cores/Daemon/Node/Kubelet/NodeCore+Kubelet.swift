@@ -3,6 +3,7 @@ import APIServer
 import Base
 import JSON
 import Kubelet
+import Liveness
 import Objects
 import Store
 import StoreViews
@@ -41,8 +42,7 @@ extension NodeRole {
         case .configureNetwork(let ticket, let podCIDR):
             out.append(.configureNetwork(ticket, podCIDR: podCIDR))
         case .podsEnded: out.append(.podsEnded)
-        case .guardPods(let pods): out.append(.guardPods(pods))
-        case .guardMounts(let mounts): out.append(.guardMounts(mounts))
+        case .guardOrders(let kind, let orders): node.requests.append(.guardOrders(kind, orders))
         case .mayStop: sayGoodbye(at: now)
         case .podFenced(let pod): out.append(.podFenced(pod))
         case .mark(let text): out.append(.mark(text))

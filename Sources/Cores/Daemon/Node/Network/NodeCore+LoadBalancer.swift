@@ -62,7 +62,7 @@ extension NodeCore {
         guard let deadline = announcer.deadline, deadline <= now else { return nil }
         let review: AddressAnnouncer.Review = announcer.review(at: now)
         if let addresses = review.announcement { out.append(.announceAddresses(addresses)) }
-        publishTags(at: now)
+        publishTags()
         return review
     }
 }

@@ -27,7 +27,7 @@ package final class RequestView: Sendable {
         case following
         /// Nothing, unless the machine has been deposed and does not know yet.
         case leading
-        /// Nothing: it leads a cluster in which it alone votes.
+        /// Nothing: it is the only server of its cluster.
         case current
     }
 

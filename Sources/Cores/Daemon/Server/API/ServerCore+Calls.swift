@@ -1,7 +1,6 @@
 import Base
 import Raft
 import Store
-import Wire
 
 /// The road of a call: a transaction goes into the log as it is, a read waits for the read index.
 /// No document is parsed on it.
@@ -24,7 +23,7 @@ extension ServerCore {
                 number, entry, attention: now + configuration.limits.proposalRepeat)
         case .read(let key):
             let number = node.enter(.call(ticket, key), .awaitingReadIndex, until: expires)
-            stepRaft(.readIndex(number), at: now)
+            stepRaft(.readIndex(number))
         }
     }
 

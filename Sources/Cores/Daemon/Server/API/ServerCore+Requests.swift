@@ -7,7 +7,6 @@ import Kubelet
 import Objects
 import Raft
 import Store
-import Wire
 
 /// The road of a request: read index, evaluation against a snapshot, transaction, answer. A
 /// conflict leads back to the evaluation; a refusal of Raft to a pause and another try.
@@ -34,7 +33,7 @@ extension ServerCore {
     mutating func awaitReadIndex(for origin: PendingTable.Origin, at now: Instant) {
         let number = node.enter(
             origin, .awaitingReadIndex, until: now + configuration.limits.writeTimeout)
-        stepRaft(.readIndex(number), at: now)
+        stepRaft(.readIndex(number))
     }
 
     /// Brings a new cluster's first documents into the log, however long it takes.

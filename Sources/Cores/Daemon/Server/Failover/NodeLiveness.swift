@@ -23,8 +23,10 @@ package struct NodeLiveness: Sendable {
     /// What a leader's other cores must be told. A follower has no effects.
     package enum Effect: Sendable, Equatable {
         case changed(MachineName, Status, since: Instant)
-        /// The node's lease is renewed no more; it began at that instant at the latest.
-        case shun(MachineName, contact: Instant)
+        /// Renew the node's lease no more, and respond with ``onShunned(_:_:contact:)``.
+        case shun(MachineName, Ticket)
+        /// Its last lease began at that instant at the latest.
+        case shunned(MachineName, contact: Instant)
         case readmit(MachineName)
     }
 
@@ -35,13 +37,16 @@ package struct NodeLiveness: Sendable {
         var gossip: GossipMember.Status?
         /// How much longer its lease is than this node's, as while a new setting is rolled out.
         var leaseExcess: Span = .zero
-        var isShunned: Bool = false
+        /// Names the request that has shunned it.
+        var shun: Ticket?
     }
 
     private let fencing: Fencing
     private let limits: DaemonLimits
+    private let heartbeatInterval: Span
     private var records: [MachineName: Record]
     private var leadsSince: Instant?
+    private var tickets: TicketCounter = TicketCounter()
     /// When a leader fails the Nodes that gossip has not mentioned.
     private var unheardDeadline: Instant?
     /// When a leader next checks for silent nodes and ended leases.
@@ -52,6 +57,7 @@ package struct NodeLiveness: Sendable {
     package init(_ configuration: DaemonConfiguration, at now: Instant) {
         fencing = configuration.control.fencing
         limits = configuration.limits
+        heartbeatInterval = configuration.raft.heartbeatInterval
         records = [configuration.name: Record(status: .alive, since: now, gossip: .alive)]
     }
 
@@ -73,6 +79,7 @@ package struct NodeLiveness: Sendable {
         defer { findReturning() }
         // A leader has to readmit it first.
         let isHeldBack = status == .alive && leadsSince != nil
+        if isHeldBack, record.status != .alive { deadline = min(deadline ?? now, now) }
         guard known == nil || (known?.gossip != member.status && !isHeldBack) else { return [] }
         return known == nil ? announcement(of: name) : set(status, of: name, at: now)
     }
@@ -93,7 +100,7 @@ package struct NodeLiveness: Sendable {
         records = records.compactMapValues { record in
             guard let gossip = record.gossip else { return nil }
             var record = record
-            record.isShunned = false
+            record.shun = nil
             if Self.status(of: gossip) == .alive, record.status != .alive {
                 (record.status, record.since) = (.alive, now)
             }
@@ -102,14 +109,16 @@ package struct NodeLiveness: Sendable {
     }
 
     /// - Parameter nodes: the names of all Nodes; asked for once a term.
-    package mutating func wake(
-        _ raft: RaftCore, nodes: () -> [MachineName], at now: Instant
-    ) -> [Effect] {
+    package mutating func wake(_ raft: RaftSurvey, nodes: () -> [MachineName]) -> [Effect] {
         guard let leadsSince else { return [] }
-        deadline = now + limits.silencePeriod
-        defer { findReturning() }
+        // This core may read the survey much later, and the nodes have not been silent since.
+        let now: Instant = raft.takenAt
+        defer {
+            findReturning()
+            deadline = now + (returning.isEmpty ? limits.silencePeriod : heartbeatInterval)
+        }
         // Gossip may reach a node by a detour while the leader does not.
-        var failed = raft.silentMembers(for: fencing.lease, at: now).filter(isAlive)
+        var failed = raft.silentMembers(for: fencing.lease).filter(isAlive)
         // Gossip reports a death only to nodes that were running at the time.
         if let unheard = unheardDeadline, unheard <= now {
             unheardDeadline = nil
@@ -121,13 +130,19 @@ package struct NodeLiveness: Sendable {
             if record.status == .left, now - record.since >= limits.returnDelay {
                 effects += set(.failed, of: name, at: now)
             }
-            let contact = raft.contact(of: name)
-            let lostSince = min(max(record.since, leadsSince), contact)
-            guard !record.isShunned, now - lostSince >= fencing.lease else { continue }
-            records[name]?.isShunned = true
-            effects.append(.shun(name, contact: contact + record.leaseExcess))
+            let lostSince = min(max(record.since, leadsSince), raft.contact(of: name))
+            guard record.shun == nil, now - lostSince >= fencing.lease else { continue }
+            let ticket: Ticket = tickets.next()
+            records[name]?.shun = ticket
+            effects.append(.shun(name, ticket))
         }
         return effects
+    }
+
+    /// The node may have been readmitted and shunned again since, and had later contacts between.
+    package func onShunned(_ name: MachineName, _ ticket: Ticket, contact: Instant) -> [Effect] {
+        guard let record = records[name], record.shun == ticket else { return [] }
+        return [.shunned(name, contact: contact + record.leaseExcess)]
     }
 
     /// Takes back one of ``returning`` if it responds to the leader.
@@ -137,8 +152,7 @@ package struct NodeLiveness: Sendable {
         _ name: MachineName, lastHeard: Instant?, at now: Instant
     ) -> [Effect] {
         guard lastHeard.map({ now - $0 < limits.silencePeriod * 4 }) ?? true else { return [] }
-        let effects: [Effect] = records[name]?.isShunned == true ? [.readmit(name)] : []
-        records[name]?.isShunned = false
+        let effects: [Effect] = records[name]?.shun.take() == nil ? [] : [.readmit(name)]
         returning.removeAll { $0 == name }
         return effects + set(.alive, of: name, at: now)
     }

@@ -3,6 +3,7 @@ import Base
 import Control
 import Gossip
 import JSON
+import Liveness
 import Objects
 import Raft
 import Store
@@ -22,28 +23,40 @@ extension ServerCore {
                 node.api.lostNodes.remove(name.text)
                 if status == .failed { node.api.lostNodes.insert(name.text) }
                 stepControl(.peerStatus(name, status, since: since), at: now)
-            case .shun(let name, let contact):
-                stepRaft(.shun(name), at: now)
-                stepControl(.contact(name, contact), at: now)
-            case .readmit(let name): stepRaft(.readmit(name), at: now)
+            case .shun(let name, let ticket):
+                node.requests.append(.shun(name, ticket, term: raft.term))
+            case .shunned(let name, let contact): stepControl(.contact(name, contact), at: now)
+            case .readmit(let name): stepRaft(.readmit(name))
             }
         }
     }
 
-    mutating func wakeLiveness(at now: Instant) {
-        guard let deadline = liveness.deadline, deadline <= now else { return }
-        let snapshot = node.store.snapshot
-        func nodes() -> [MachineName] {
-            snapshot.list(.resource(group: "", resource: "nodes"))
-                .compactMap { MachineName($0.key.name) }
-        }
-        perform(liveness.wake(raft, nodes: nodes, at: now), at: now)
+    /// When to ask the liveness core what Raft knows of the other nodes.
+    var surveyDeadline: Instant? {
+        isSurveying ? nil : [liveness.deadline, membership.deadline].lazy.compactMap { $0 }.min()
     }
 
-    mutating func readmitNodes(at now: Instant) {
+    mutating func wakeSurvey(at now: Instant) {
+        guard let deadline = surveyDeadline, deadline <= now else { return }
+        isSurveying = true
+        node.requests.append(.survey)
+    }
+
+    /// The controllers say whether a node may come back. They have heard all earlier news.
+    mutating func onSurveyed(_ survey: RaftSurvey, _ gossip: GossipView, at now: Instant) {
+        isSurveying = false
         for name in liveness.returning where !control.isDeletingPods(of: name) {
-            perform(liveness.readmit(name, lastHeard: raft.lastHeard(name), at: now), at: now)
+            let heard: Instant? = survey.lastHeard(name)
+            perform(liveness.readmit(name, lastHeard: heard, at: survey.takenAt), at: now)
         }
+        if let deadline = liveness.deadline, deadline <= survey.takenAt {
+            let snapshot: Snapshot = node.store.snapshot
+            let effects: [NodeLiveness.Effect] = liveness.wake(survey) {
+                snapshot.list(KeyRange(.nodes)).compactMap { MachineName($0.key.name) }
+            }
+            perform(effects, at: now)
+        }
+        reviewMembership(survey, gossip, at: now)
     }
 
     /// When each node last renewed its Lease. One that is alive counts as heard at the last full
@@ -79,7 +92,7 @@ extension ServerCore {
             leadingTerm: raft.role == .leader ? raft.term : nil,
             rivals: virtualAddress.otherHolders.filter { liveness.isAlive($0.key) }.values.sorted(),
             mustYield: node.isLeaving,
-            leaseEnd: (raft.contact ?? .zero) + configuration.control.fencing.lease)
+            leaseEnd: (node.contact ?? .zero) + configuration.control.fencing.lease)
         // The address is the original's. The settings are parsed only when it would be taken.
         if virtualAddress.term == nil, view.leadingTerm != nil, view.rivals.isEmpty,
             let settings = node.store.snapshot[ClusterSettings.key]?.object,
@@ -90,6 +103,6 @@ extension ServerCore {
         guard let holds = virtualAddress.review(view, at: now) else { return }
         out.append(.holdVirtualAddress(holds))
         node.addressTerm = virtualAddress.term
-        node.publishTags(at: now)
+        node.publishTags()
     }
 }

@@ -112,7 +112,7 @@ struct FeedServer: Sendable {
                 due.formUnion(names)
             }
         }
-        // One at a time: when a server dies, hundreds come at once, and heartbeats must go on.
+        // One at a time: when a server dies, hundreds come at once, and other work must go on.
         if let shared, shared.isLoaded, let name = longestWaiting,
             let first = held.removeValue(forKey: name)
         {
@@ -154,7 +154,6 @@ struct FeedServer: Sendable {
         into out: inout [Effect]
     ) {
         switch message {
-        case .lease: return
         case .hello(let session):
             guard budgets[worker]?.take(Self.cost(of: nil), at: now) == true else { return }
             held[worker] = nil

@@ -22,7 +22,7 @@ extension ServerCore {
             switch effect {
             case .send(let name, let message):
                 node.send(FeedCodec.encode(message), to: name, into: &out)
-            case .feeding(let names): node.stepGossip(.feed(names), at: now)
+            case .feeding(let names): node.stepGossip(.feed(names))
             case .synchronize(let call): awaitReadIndex(for: .workerRead(call), at: now)
             case .serve(let call, let request): serve(call, request, at: now, into: &out)
             }
@@ -36,9 +36,8 @@ extension ServerCore {
         guard feeds.accepts(bytes: frame.count, from: name, at: now),
             let message = try? FeedCodec.decodeWorkerMessage(frame)
         else { return out.append(.mark("frame of a worker rejected")) }
-        if case .lease(let lease) = message { return stepRaft(.fromWorker(name, lease), at: now) }
         let isInContact: Bool =
-            raft.contact.map { $0 > now + configuration.raft.electionTimeoutMax * -1 } ?? false
+            node.contact.map { $0 > now + configuration.raft.electionTimeoutMax * -1 } ?? false
         withFeeds(at: now, into: &out) {
             $0.receive(message, from: name, isInContact: isInContact, at: now, into: &$2)
         }
@@ -107,7 +106,7 @@ extension ServerCore {
         let tombstones: [AssignmentEntry] = keys.filter { !snapshot.hasRow($0) }.map {
             AssignmentEntry(key: $0, revision: snapshot.revision.number, value: .tombstone)
         }
-        node.stepGossip(.tell(name, tombstones), at: now)
+        node.stepGossip(.tell(name, tombstones))
     }
 
     /// Without what a worker says of other nodes' Pods, which would mislead the autoscalers.

@@ -9,7 +9,7 @@ import Store
 extension ServerCore {
     /// A new leader repeats what the table should say; rows that it says already are no news.
     mutating func republishAssignments(at now: Instant) {
-        rowReview.begin(node.gossip.table.liveKeys + publisher.keys)
+        rowReview.begin(node.assignments.liveKeys + publisher.keys)
         reviewRows(at: now)
     }
 
@@ -26,7 +26,7 @@ extension ServerCore {
     }
 
     private func isNotable(_ row: AssignmentEntry) -> Bool {
-        node.gossip.table[row.key]?.value != row.value || publisher.omittedEndpoints(of: row) > 0
+        node.assignments[row.key]?.value != row.value || publisher.omittedEndpoints(of: row) > 0
     }
 
     /// A row that others still held may reach the leader only after it compared its own table with
@@ -36,15 +36,15 @@ extension ServerCore {
         let wanted: AssignmentEntry = publisher.entry(
             of: row.key, revision: node.store.revision.number)
         guard wanted.value != row.value, wanted.revision > row.revision else { return }
-        node.stepGossip(.publish(wanted), at: now)
+        node.stepGossip(.publish(wanted))
     }
 
     /// Gossips the rows that say something new, in the order of their keys.
     mutating func publish(_ rows: [AssignmentEntry], at now: Instant) {
         let notable: [AssignmentEntry] = rows.filter { isNotable($0) }
         for row in notable.sorted(by: { $0.key < $1.key }) {
-            if node.gossip.table[row.key]?.value != row.value {
-                node.stepGossip(.publish(row), at: now)
+            if node.assignments[row.key]?.value != row.value {
+                node.stepGossip(.publish(row))
             }
             let omitted: Int = publisher.omittedEndpoints(of: row)
             guard omitted > 0 else { continue }
@@ -99,8 +99,8 @@ extension ServerCore {
             return
         }
         let limit: Int = configuration.limits.controlLoadMax
-        for row in recovery.nextRows(missingFrom: node.gossip.table, limit: limit) {
-            node.stepGossip(.publish(row), at: now)
+        for row in recovery.nextRows(missingFrom: node.assignments, limit: limit) {
+            node.stepGossip(.publish(row))
         }
         if !recovery.isDone { node.services.recovery = recovery }
     }

@@ -3,6 +3,7 @@ import Control
 import Gossip
 import Identity
 import JSON
+import Liveness
 import Objects
 import Raft
 import Store
@@ -17,7 +18,6 @@ extension ServerCore {
         case .memberForgotten(let name):
             liveness.forget(name)
             if node.identities.worker(name) != nil { search.lookAgain(at: now) }
-            stepRaft(.worker(name, isKnown: false), at: now)
             virtualAddress.otherHolders[name] = nil
         case .memberChanged(let member, let previous) where member.name != configuration.name:
             onPeerChanged(member, previous: previous, at: now)
@@ -37,7 +37,6 @@ extension ServerCore {
         membership.noteStatus(member.name, member.status, at: now)
         membership.noteTags(of: member, at: now)
         virtualAddress.otherHolders[member.name] = MeshTags(member.tags)?.addressTerm
-        stepRaft(.worker(member.name, isKnown: member.isWorker), at: now)
         // It may have been upgraded.
         if !member.isWorker, !raft.membership.contains(member.name) {
             membership.lookAgain(at: now)
@@ -45,11 +44,6 @@ extension ServerCore {
         guard member.status != previous else { return }
         node.viewVersion += 1
         membership.lookAgain(at: now)
-        if previous == .failed, node.gossip.suspicionFactor(of: member.name, at: now) > 1,
-            raft.membership.isVoter(member.name)
-        {
-            stepRaft(.falseVerdict, at: now)
-        }
     }
 
     mutating func reloadZones() {
@@ -62,25 +56,26 @@ extension ServerCore {
     }
 
     /// The leader brings the log's membership closer to what the policy wants.
-    mutating func wakeMembership(at now: Instant) {
+    mutating func reviewMembership(_ survey: RaftSurvey, _ gossip: GossipView, at now: Instant) {
         guard let deadline = membership.deadline, deadline <= now else { return }
         membership.didLook()
         guard raft.role == .leader, !node.isLeaving else { return membership.stopLeading() }
-        let peers: [GossipMember] = node.gossip.sortedMembers.filter { !$0.isWorker }
+        let peers: [GossipMember] = gossip.sortedMembers.filter { !$0.isWorker }
         let limit: NodeLimit = NodeLimit(configuration)
         // While an old member remains, the cluster is an old one, and needs its other servers.
         let isOldCluster: Bool = peers.contains { $0.isTooOld && raft.membership.contains($0.name) }
         let eligible: [GossipMember] = peers.filter { isOldCluster || !$0.isTooOld }
         var view = MembershipPolicy.View(
             name: configuration.name, membership: raft.membership,
-            members: eligible, caughtUp: raft.caughtUpLearners(at: now),
+            members: eligible, caughtUp: survey.caughtUpLearners,
             barred: node.identities.removed.union(node.identities.workers),
             votersWanted: configuration.votersWanted, membersMax: limit.membersMax)
-        view.upToDate = Set(raft.upToDateMembers(at: now))
+        view.upToDate = Set(survey.upToDateMembers)
         guard let change = membership.nextChange(view, at: now) else {
             return warnOfWaitingNodes(among: peers, limit, at: now)
         }
-        stepRaft(.changeMembership(node.tickets.next(), change), at: now)
+        log.isChangingMembership = true
+        stepRaft(.changeMembership(node.tickets.next(), change))
         membership.lookAgain(at: now + configuration.limits.membershipPause)
     }
 

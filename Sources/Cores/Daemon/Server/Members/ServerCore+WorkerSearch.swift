@@ -76,7 +76,7 @@ extension ServerCore {
             warnOfMove(of: name, reason, at: now)
         case (false, true):
             let target: PeerAddress = PeerAddress(ip: address, port: configuration.meshPort)
-            node.stepGossip(.greet(name, target), at: now)
+            node.stepGossip(.greet(name, target))
         case (false, false): break
         }
     }

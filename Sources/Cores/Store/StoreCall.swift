@@ -1,5 +1,3 @@
-package import Store
-
 /// What a program with a machine's certificate asks of the replicated Store, below the Kubernetes
 /// API: the shortest road through the log. It arrives on the links between machines.
 package enum StoreCall: Sendable, Equatable {

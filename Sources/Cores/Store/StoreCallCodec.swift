@@ -1,5 +1,4 @@
 package import Base
-package import Store
 
 /// Calls and their answers as frames of a link between machines:
 ///
