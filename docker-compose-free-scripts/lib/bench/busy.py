@@ -67,12 +67,15 @@ class Trial:
     def has_voters(self) -> bool:
         enter: list[str] = ["nsenter", "--target", str(machines()["machine-1"]["pid"])]
         enter += ["--mount", "--net", "--uts", "--ipc", "--pid", "--cgroup"]
-        text: str = subprocess.check_output([*enter, "/run/podmesh/bin/podmesh", "members"], text=True)
+        text: str = subprocess.check_output(
+            [*enter, "/run/podmesh/bin/podmesh", "members"], text=True
+        )
         return sum(" voter " in line or " leader " in line for line in text.splitlines()) >= 3
 
     def runs_outside(self, node: str, *apps: str) -> bool:
         return all(
-            sum(pod["spec"]["nodeName"] != node for pod in running_pods(self.admin, app)) >= REPLICAS
+            sum(pod["spec"]["nodeName"] != node for pod in running_pods(self.admin, app))
+            >= REPLICAS
             for app in apps
         )
 

@@ -19,7 +19,7 @@ def raft_metric(name: str) -> dict[str, int]:
     values: dict[str, int] = {}
     for node in live_nodes():
         text: str = Client(node).insist("GET", "/metrics").decode()
-        values[node] = int(float(re.findall(rf"^podmesh_raft_{name} (\S+)", text, re.M)[0]))
+        values[node] = int(float(re.findall(rf"^podmesh_raft_{name} (\S+)", text, re.MULTILINE)[0]))
     return values
 
 
@@ -46,7 +46,7 @@ def containers(client: Client, app: str) -> set[tuple[str, str]]:
     for node in live_nodes():
         command: list[str] = ["ctr", "--address", machines()[node]["containerd"]]
         text: str = subprocess.check_output([*command, "-n", "k8s.io", "tasks", "list"], text=True)
-        tasks.update(re.findall(r"^(\S+) .*RUNNING", text, re.M))
+        tasks.update(re.findall(r"^(\S+) .*RUNNING", text, re.MULTILINE))
     return {
         (pod["spec"]["nodeName"], each["containerID"])
         for pod in running_pods(client, app)
@@ -79,7 +79,9 @@ class QuietClient(threading.Thread):
         # The benchmark keeps it away from the node that it is about to stop.
         self.node: str = node
         self.api: Client = Client(node, token, timeout=60)
-        self.api.insist("POST", "/api/v1/namespaces/clients/configmaps", {"metadata": {"name": "q"}})
+        self.api.insist(
+            "POST", "/api/v1/namespaces/clients/configmaps", {"metadata": {"name": "q"}}
+        )
         self.finished: list[tuple[float, float]] = []
         self.pending_since: float | None = None
 
@@ -99,7 +101,9 @@ class QuietClient(threading.Thread):
             self.api.node = self.node
         patch: Document = {"data": {"time": str(time.monotonic())}}
         try:
-            return self.api.discard("PATCH", "/api/v1/namespaces/clients/configmaps/q", patch) == 200
+            return (
+                self.api.discard("PATCH", "/api/v1/namespaces/clients/configmaps/q", patch) == 200
+            )
         except FAILURES:
             self.api.close()
             return False
