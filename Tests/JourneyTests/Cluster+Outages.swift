@@ -117,6 +117,15 @@ extension Cluster {
         try names.map { try log(of: $0).ranges(of: " is failed").count }.reduce(0, +)
     }
 
+    func term(of name: String) async throws -> Int {
+        let metrics = try await kubectl("get", "--raw", "/metrics", through: name)
+        let line = metrics.lines.first { $0.hasPrefix("podmesh_raft_term ") }
+        guard let term = line?.split(separator: " ").last.flatMap({ Double($0) }) else {
+            throw Failed("\(metrics)")
+        }
+        return Int(term)
+    }
+
     func virtualAddressHolders() async throws -> [String] {
         var holders: [String] = []
         for name in names where try machine(name).pid != nil {

@@ -99,6 +99,50 @@ extension JourneyTests {
             #expect(try await cluster.kubectl("logs", finished).trimmed == "result")
         }
 
+        /// The Jobs are suspended and no node suits the Pods, so they cost only the controllers.
+        private func createCrowd() async throws {
+            let pod = """
+                {nodeSelector: {pool: none}, restartPolicy: Never, \
+                containers: [{name: main, image: busybox}]}
+                """
+            let jobs = (0..<1_000).map {
+                """
+                apiVersion: batch/v1
+                kind: Job
+                metadata: {name: job-\($0)}
+                spec: {suspend: true, template: {spec: \(pod)}}
+                """
+            }
+            let pods = (0..<300).map {
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: bare-\($0), labels: {app: bare-\($0)}}
+                spec: \(pod)
+                """
+            }
+            try await cluster.change("create", "namespace", "crowd")
+            let result = try await cluster.kubectl(
+                "create", "--namespace=crowd", "--validate=false", "--filename=-",
+                input: (jobs + pods).joined(separator: "\n---\n"), timeout: .seconds(180))
+            try #require(result.succeeded, "\(result)")
+        }
+
+        @Test func `among many objects, a leader's restart costs one election`() async throws {
+            try await cluster.waitForVoters()
+            let before = try await deployMovable()
+            try await createCrowd()
+            let leader = try await cluster.leader()
+            let (term, verdicts) = (try await cluster.term(of: leader), try cluster.verdictCount())
+            try await cluster.restartDaemonInOrder(of: leader)
+            // The new leader's controllers visit every object, and a lease must have time to end.
+            try await Task.sleep(for: .seconds(10))
+            #expect(try await cluster.term(of: leader) == term + 1)
+            #expect(try cluster.verdictCount() == verdicts)
+            try await cluster.waitUntilStatusIsCurrent("app=movable")
+            #expect(try await cluster.runningContainers("app=movable", count: 3) == before)
+        }
+
         @Test func `without a quorum only a movable Pod is fenced`() async throws {
             _ = try await deploy()
             _ = try await deployMovable()
