@@ -84,6 +84,23 @@ import Testing
         }
     }
 
+    @Test func `only a load balancer's own rows concern the balanced addresses`() {
+        var service = ServiceAssignment(clusterIP: "10.96.0.9", ports: [.init(name: "", port: 80)])
+        service.externalAddresses.balanced = ["192.0.2.1"]
+        var local = service
+        local.keepsExternalTraffic = true
+        let services = [
+            Self.service(1), SampleZone.service("cluster", service),
+            SampleZone.service("local", local),
+        ]
+        let pods = services.map {
+            SampleZone.pod($0.key.name, ["10.244.1.1"], services: [$0.key.name])
+        }
+        let proxy = SampleProxy.proxy(services + pods)
+        #expect(services.map { proxy.isBalanced($0.key) } == [false, true, true])
+        #expect(pods.map { proxy.isBalanced($0.key) } == [false, false, true])
+    }
+
     /// Chains with rules and sets with elements, each in no order. The affinity map always stays.
     private static func contents(_ listing: String) -> [String: [String]] {
         var blocks: [String: [String]] = [:]

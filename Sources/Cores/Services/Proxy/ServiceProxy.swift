@@ -80,9 +80,10 @@ package struct ServiceProxy: Sendable, Equatable {
 
     /// Takes the zone of a Node, nil for none; true when the rules may have changed by it.
     package mutating func setZone(_ zone: String?, ofNode name: String) -> Bool {
-        let old = zones[name]
+        // Any assignment would copy the dictionary, which the shell shares.
+        guard zones[name] != zone else { return false }
         zones[name] = zone
-        return old != zone
+        return true
     }
 
     /// New connections avoid the endpoints of a silent node while a Service has others. This needs
@@ -105,6 +106,15 @@ package struct ServiceProxy: Sendable, Equatable {
             let nodes: Set<MachineName>? = isLocal ? Set(best.compactMap(\.node)) : nil
             return service.externalAddresses.balanced.compactMap { IPv4Address($0) }
                 .map { BalancedAddress($0, service: key, nodes: nodes) }
+        }
+    }
+
+    /// Whether ``balancedAddresses`` depends on this row, as the proxy has it now.
+    package func isBalanced(_ key: AssignmentKey) -> Bool {
+        guard key.kind == .pod else { return balanced.contains(key) }
+        return (pods[key]?.pod?.services ?? []).contains { name in
+            let service: AssignmentKey = .service(key.namespace, name)
+            return balanced.contains(service) && services[service]?.keepsExternalTraffic == true
         }
     }
 

@@ -15,6 +15,7 @@ package struct ServicePublisher: Sendable {
     private var proxy: ServiceProxy
     private var isZoneStale: Bool = false
     private var isProxyStale: Bool = true
+    private var areBalancedAddressesStale: Bool = false
     private(set) var areServicesKnown: Bool = false
     /// When the wait for gossip ends: shortly after the first Service, or after a long silence.
     private var waitEnd: Instant?
@@ -46,7 +47,9 @@ package struct ServicePublisher: Sendable {
     mutating func update(_ entry: AssignmentEntry, pause: Span, at now: Instant) {
         zone.update(entry)
         isZoneStale = true
+        let wasBalanced: Bool = proxy.isBalanced(entry.key)
         if proxy.update(entry) { isProxyStale = true }
+        if wasBalanced || proxy.isBalanced(entry.key) { areBalancedAddressesStale = true }
         guard !areServicesKnown, entry.service != nil else { return }
         waitEnd = min(waitEnd ?? .distantFuture, now + pause)
     }
@@ -92,12 +95,13 @@ package struct ServicePublisher: Sendable {
         return true
     }
 
-    /// Tells the shell what changed since the last call. Returns whether the proxy was among it.
+    /// Tells the shell what changed since the last call. Returns whether ``balancedAddresses`` may
+    /// have changed.
     mutating func publish(into out: inout Outbox<DaemonEffect>) -> Bool {
         guard recovery == nil else { return false }
         if isZoneStale { out.append(.zoneChanged) }
         if isProxyStale { out.append(.setProxyRules(proxy, isProvisional: !areServicesKnown)) }
-        defer { (isZoneStale, isProxyStale) = (false, false) }
-        return isProxyStale
+        defer { (isZoneStale, isProxyStale, areBalancedAddressesStale) = (false, false, false) }
+        return areBalancedAddressesStale
     }
 }
