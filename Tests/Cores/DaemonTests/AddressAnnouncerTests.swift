@@ -31,7 +31,12 @@ import Testing
         var all = try names.indices.map { try announcer($0) }
         let before = all.indices.map { all[$0].review(at: .zero).announcement ?? [] }
         #expect(before.joined().sorted() == addresses && before.allSatisfy { !$0.isEmpty })
-        all[0].note(names[2], .suspect, offer: subnets, at: .zero)
+        let claims = all.map(\.claim)
+        for index in [0, 1] {
+            let peer = 1 - index
+            all[index].note(names[peer], .alive, offer: subnets, claim: claims[peer], at: .zero)
+        }
+        all[0].note(names[2], .suspect, offer: subnets, claim: claims[2], at: .zero)
         #expect(all[0].review(at: .zero).announcement == nil)
         let after = [0, 1].map { index in
             all[index].note(names[2], .failed, offer: subnets, at: .zero)

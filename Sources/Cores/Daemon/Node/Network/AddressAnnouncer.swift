@@ -20,7 +20,6 @@ package struct AddressAnnouncer: Sendable {
 
     private struct Peer: Equatable {
         var subnets: [IPv4Network]
-        /// While a peer tells none, all go by rank alone.
         var claim: AddressClaim?
         /// Until when it keeps its addresses, although its daemon has stopped.
         var awayUntil: Instant?
@@ -83,8 +82,7 @@ package struct AddressAnnouncer: Sendable {
         isStale = false
         peers = peers.filter { now < $0.value.awayUntil ?? .distantFuture }
         weakUntil = peers.isEmpty || offer.isEmpty ? nil : weakUntil ?? now + Self.weakPeriod
-        let isSticky: Bool = !peers.isEmpty && peers.values.allSatisfy { $0.claim != nil }
-        let changes: [Instant?] = peers.values.map(\.awayUntil) + [isSticky ? weakUntil : nil]
+        let changes: [Instant?] = peers.values.map(\.awayUntil) + [weakUntil]
         nextChange = changes.compactMap { $0 }.filter { $0 > now }.min()
         var offers: [MachineName: [IPv4Network]] = peers.mapValues(\.subnets)
         offers[name] = offer
@@ -97,7 +95,7 @@ package struct AddressAnnouncer: Sendable {
             }
             if neighbours.isEmpty, canServe { review.unreachable.append(balanced) }
             let holder: MachineName? = neighbours.filter { balanced.nodes?.contains($0) ?? true }
-                .map { (isSticky ? strength(of: $0, address) : 0, Self.rank($0, address), $0) }
+                .map { (strength(of: $0, address), Self.rank($0, address), $0) }
                 .max { $0 < $1 }?.2
             if holder == name { own.insert(address) }
         }
@@ -109,7 +107,7 @@ package struct AddressAnnouncer: Sendable {
         hasPeerAppeared = false
         let former: AddressClaim? = claim
         claim = offer.isEmpty ? nil : AddressClaim(own, isWeak: now < weakUntil ?? .distantFuture)
-        isStale = isSticky && claim != former
+        isStale = !peers.isEmpty && claim != former
         return review
     }
 
