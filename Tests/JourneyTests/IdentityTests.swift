@@ -24,6 +24,28 @@ extension JourneyTests {
             return try JSONDecoder().decode(Keyring.self, from: Data(answer.output.utf8))
         }
 
+        /// The oldest versions send none.
+        @Test(arguments: ["", #""version":"0.16.0","#])
+        func `a node before 0.17.0 cannot join, and is told how to upgrade`(version: String)
+            async throws
+        {
+            let token = try await cluster.shell("machine-1", "podmesh token create").trimmed
+            let parts = token.prefix { $0 != "@" }.split(separator: ".")
+            try #require(parts.count == 2, "\(token)")
+            let request = """
+                {\(version)"name":"old","address":"\(cluster.networks[0]).99","publicKeyPEM":"",\
+                "tokenID":"\(parts[0])","tokenSecret":"\(parts[1])",\
+                "meshPublicKey":[],"vaultKey":[]}
+                """
+            let response = try await cluster.onHost(
+                """
+                curl --silent --insecure --noproxy '*' --write-out ' %{http_code}' \
+                --data '\(request)' https://\(cluster.address(of: "machine-1")):6443/podmesh/v1/join
+                """
+            ).trimmed
+            #expect(response.hasSuffix(" 403") && response.contains("upgrade through 0.17.0"))
+        }
+
         @Test func `the authority is replaced while clients and machines go on`() async throws {
             let before = try await keyring(of: "machine-1").authorities.map(\.id)
             let clients = Task {

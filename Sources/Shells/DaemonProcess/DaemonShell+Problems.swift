@@ -2,9 +2,9 @@ import Backups
 import Base
 import Ceph
 import Daemon
-import Gossip
+package import Gossip
 import HostNetwork
-import HostSystem
+package import HostSystem
 import Identity
 import Kubelet
 import NIOConcurrencyHelpers
@@ -59,9 +59,7 @@ extension DaemonShell {
 
     /// The daemon runs on beside such nodes: if it stopped, they would evict its Pods.
     private var versionProblems: [HostProblem] {
-        core.gossip.sortedMembers.filter { $0.isLive && $0.isTooOld }.map {
-            HostProblem(Release.problem(ofNode: $0.name.text), fix: Release.upgradeAdvice)
-        }
+        core.gossip.sortedMembers.compactMap(HostProblem.init(versionOf:))
     }
 
     private var diskProblems: [HostProblem] {
@@ -144,5 +142,13 @@ extension DaemonShell {
                     isError: false))
         }
         return problems
+    }
+}
+
+extension HostProblem {
+    /// Nil for a member that works beside this version, or is down.
+    package init?(versionOf member: GossipMember) {
+        guard member.isLive, member.isTooOld else { return nil }
+        self.init(Release.problem(ofNode: member.name.text), fix: Release.upgradeAdvice)
     }
 }
