@@ -28,7 +28,7 @@ extension JourneyTests {
         @Suite struct Slow {
             @Test(arguments: [
                 "sqlite", "postgres", "scattered_writes", "passwords", "lost_metadata", "full_disk",
-                "helm", "failed_removal",
+                "helm", "failed_removal", "crowded_directory",
             ])
             func `also in rarer cases`(check: String) async throws {
                 try await SoundBackups.run(check, ["BACKUP_RUNS": "20"])

@@ -8,7 +8,7 @@ import NIOConcurrencyHelpers
 
 /// One attempt to back up a local volume as it was at one instant. It blocks.
 ///
-///     survey ──► pause, and build a view ──► read it ──► has anything in it changed?
+///     survey ──► build a view ──► pause, and correct it ──► read it ──► has anything changed?
 ///
 /// The last step alone decides the result, so a volume that keeps still needs no pause.
 struct VolumeInstant: Sendable {
@@ -82,10 +82,6 @@ struct VolumeInstant: Sendable {
             throw BackupError.failed("its disk has no room for copies of the files that change")
         }
         var view: VolumeView = try VolumeView(in: staging, survey, since: since, window)
-        // As a mount of its own, it can be dropped with all that is mounted in it.
-        guard mount(staging, staging, nil, UInt(MS_BIND), nil) == 0 else {
-            throw SystemError("mount \(staging)")
-        }
         do {
             try view.prepare(root, tick: checkSpace)
             let pause: Span = try PodPause(options: options, gate: gate).run { checkTime in
@@ -94,13 +90,10 @@ struct VolumeInstant: Sendable {
                     try checkSpace()
                 }
             }
-            try view.finish()
-            guard mount(view.path, volume, nil, UInt(MS_BIND | MS_REC), nil) == 0 else {
-                throw SystemError("mount \(view.path)")
-            }
+            try view.finish(over: volume)
             return (view.own, pause)
         } catch {
-            umount2(staging, Int32(MNT_DETACH))
+            umount2(view.path, Int32(MNT_DETACH))
             try? FileTree.remove(staging)
             throw error
         }

@@ -17,6 +17,10 @@ struct VolumeSurvey {
     /// What may be copied and rebuilt on a guess, in the first attempt.
     private static let bytesMax: Int = 512 << 20
     private static let entriesMax: Int = 2_000
+    /// A directory that has just changed is rebuilt even if it is large, or it could change just
+    /// before the pause and be rebuilt during it. Linux allows 100,000 mounts.
+    private static let justNow: Int64 = 10 * ChangeWindow.second
+    private static let activeEntriesMax: Int = 80_000
 
     private(set) var busy: Set<Inode> = []
     /// Nothing has changed lately.
@@ -62,6 +66,8 @@ struct VolumeSurvey {
         choose(files, since: since, budget: min(Self.bytesMax * attempt, spareBytes / 2))
         // Reversed, a parent comes before its children.
         choose(directories.reversed(), since: since, budget: Self.entriesMax * attempt * attempt)
+        let active: [Candidate] = directories.filter { $0.time > since - Self.justNow }
+        choose(active.reversed(), since: since, budget: Self.activeEntriesMax)
     }
 
     private mutating func choose(_ candidates: [Candidate], since: Int64, budget: Int) {

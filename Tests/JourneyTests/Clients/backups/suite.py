@@ -80,6 +80,23 @@ for n in itertools.count(1):
     mapped[:] = n.to_bytes(8, "big")
     time.sleep(0.05)
 """
+# It adds a file a second to 50,000, and counts them elsewhere.
+CROWDED = """
+import itertools, os, threading, time
+def clock():
+    while True:
+        print(time.time())
+        time.sleep(0.05)
+os.mkdir("mail")
+for n in range(50_000):
+    open(f"mail/{n}", "w").close()
+print("ready")
+threading.Thread(target=clock).start()
+for n in itertools.count(50_000):
+    open(f"mail/{n}", "w").close()
+    open(f"count-{n}", "w").close()
+    time.sleep(1)
+"""
 
 
 @check
@@ -132,6 +149,20 @@ def scattered_writes():
         expect(all((copy / f"cold/{n % 100}/{n}").read_text() == str(n) for n in range(3000)))
 
 
+@check
+def crowded_directory():
+    with Scene():
+        deploy(*PYTHON, CROWDED)
+        shell(BACK_UP)
+        times = map(float, kubectl("logs", "app-0").split()[1:])
+        pause = max(b - a for a, b in pairwise(times))
+        expect(pause < 1, f"the Pod stood still for {pause:.2f} s")
+        copy = restored_copy()
+        files = {int(path.name) for path in copy.glob("mail/*")}
+        equal(files, set(range(len(files))))
+        expect(len(files) - 50_000 - len(list(copy.glob("count-*"))) in (0, 1), len(files))
+
+
 def during_pause(script):
     """`thawed` waits for the end of the pause."""
     backup = subprocess.Popen(Machine(NODE).line(f"{BACK_UP} >/dev/null 2>&1"))
@@ -151,8 +182,8 @@ def during_pause(script):
 @check
 def pause():
     with Scene() as scene:
-        # So many entries make the pause long enough to catch.
-        busy = "seq 9000 | xargs touch; echo ready; while :; do date >>log; sleep 0.2; done"
+        # So many changed files make the pause long enough to catch.
+        busy = "while :; do seq 4000 | xargs touch; date >>log; echo ready; sleep 0.1; done"
         probe = {"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 9}
         deploy("sh", "-c", busy, livenessProbe=probe | {"failureThreshold": 1})
         configure(pauseSeconds="300")
