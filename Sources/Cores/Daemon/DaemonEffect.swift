@@ -127,8 +127,8 @@ package enum DaemonEffect: Sendable {
     /// `isProvisional`: the node has only begun to hear of the Services, so the rules of an earlier
     /// run are better.
     indirect case setProxyRules(ServiceProxy, isProvisional: Bool)
-    /// The complete rules for connections of this machine's Pods.
-    case setPolicyRules(PolicyRules)
+    /// All that the rules for connections of this machine's Pods depend on.
+    indirect case setPolicyRules(PolicySources)
     /// Nil unless the cluster is a rehearsal. No sandbox may start before the kernel has them.
     indirect case setRehearsalRules(RehearsalRules?)
     /// Reset or probe TCP connections, off the daemon's loop.

@@ -25,7 +25,7 @@ package final class MachineNetwork: Sendable {
     private let logger: Logger
     private let queue = DispatchQueue(label: "podmesh.network")
     private let waitingRules = NIOLockedValueBox<(proxy: ServiceProxy, isProvisional: Bool)?>(nil)
-    private let waitingPolicies = NIOLockedValueBox<PolicyRules?>(nil)
+    private let waitingPolicies = NIOLockedValueBox<PolicySources?>(nil)
     private let failures: NIOLockedValueBox<[RuleSet: String]> = NIOLockedValueBox([:])
     private let waitingDamage: NIOLockedValueBox<NetworkDamage> = NIOLockedValueBox([])
     private let isRehearsal: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
@@ -237,8 +237,8 @@ package final class MachineNetwork: Sendable {
         }
     }
 
-    package func setPolicyRules(_ rules: PolicyRules) {
-        waitingPolicies.withLockedValue { $0 = rules }
+    package func setPolicyRules(_ sources: PolicySources) {
+        waitingPolicies.withLockedValue { $0 = sources }
         queue.async { [self] in
             let newest = waitingPolicies.withLockedValue { $0.take() }
             guard let newest else { return }

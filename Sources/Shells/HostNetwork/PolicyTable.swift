@@ -10,9 +10,14 @@ struct PolicyTable {
     private var wanted: PolicyRules?
     /// What the kernel has; nil when that is not known.
     private var loaded: PolicyRules?
+    private var compiler: PolicyCompiler = PolicyCompiler()
 
-    mutating func load(_ rules: PolicyRules) throws(ShellError) {
-        guard !rules.isProvisional || !Self.isThere else { return }
+    mutating func load(_ sources: PolicySources) throws(ShellError) {
+        guard !sources.isProvisional || !Self.isThere else { return }
+        if compiler.update(to: sources) || loaded == nil { try load(compiler.rules) }
+    }
+
+    private mutating func load(_ rules: PolicyRules) throws(ShellError) {
         wanted = rules
         let known = loaded
         loaded = nil
@@ -28,6 +33,7 @@ struct PolicyTable {
     mutating func restore() throws(ShellError) {
         guard let wanted, loaded == nil || (!wanted.isEmpty && !Self.isThere) else { return }
         loaded = nil
+        guard !wanted.isProvisional || !Self.isThere else { return }
         try load(wanted)
     }
 

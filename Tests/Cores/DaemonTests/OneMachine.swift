@@ -38,6 +38,7 @@ struct OneMachine {
     var proxyRules: ProxyRules? { proxy?.rules }
     private(set) var areRulesProvisional: Bool?
     private(set) var policyRules: [PolicyRules] = []
+    private var policyCompiler = PolicyCompiler()
     private(set) var rehearsalRules: RehearsalRules?
     private(set) var routes: [PodRoute]?
     private(set) var renewals: [IdentityBook.RenewalReason] = []
@@ -184,7 +185,10 @@ struct OneMachine {
                 case .identityAnswered(let ticket, let error): identityRefusals[ticket] = error
                 case .setProxyRules(let newest, let isProvisional):
                     (proxy, areRulesProvisional) = (newest, isProvisional)
-                case .setPolicyRules(let rules): policyRules.append(rules)
+                case .setPolicyRules(let sources):
+                    if policyCompiler.update(to: sources) || policyRules.isEmpty {
+                        policyRules.append(policyCompiler.rules)
+                    }
                 case .setRehearsalRules(let rules): rehearsalRules = rules
                 case .setRoutes(let newest): routes = newest
                 case .renewCertificates(let reason): renewals.append(reason)

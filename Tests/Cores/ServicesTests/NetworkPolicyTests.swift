@@ -38,7 +38,7 @@ import Testing
 
     @Test func `without policies there are no rules`() {
         var sample = Self.sample
-        #expect(sample.policies.makeRules().isEmpty)
+        #expect(sample.makeRules().isEmpty)
         let script = PolicyRules().script(replacing: nil)
         #expect(
             script == "table inet podmesh-policies\ndelete table inet podmesh-policies\n")
@@ -137,9 +137,9 @@ import Testing
             "iifname != \"pods\" accept", "ct state established,related accept",
             "ip saddr 10.244.1.0/24 ip saddr != { 10.244.1.5, 10.244.1.6 } drop",
         ]
-        #expect(sample.policies.makeRules().input == start)
+        #expect(sample.makeRules().input == start)
         sample.policy("p", of: "web", egress: [])
-        let rules = sample.policies.makeRules()
+        let rules = sample.makeRules()
         let chain = try #require(rules.chains.keys.first)
         #expect(
             rules.input == start + [
@@ -151,7 +151,7 @@ import Testing
         var sample = Self.sample
         func open(_ peers: [NetworkPolicy.Peer], _ ports: NetworkPolicy.Port...) -> [String] {
             sample.policy("p", of: "web", egress: [.init(peers: peers, ports: ports)])
-            let lines = sample.policies.makeRules().input
+            let lines = sample.makeRules().input
             return ["udp", "tcp"].filter {
                 lines.contains("ip saddr { \(Self.web) } \($0) dport 53 accept")
             }
@@ -180,7 +180,7 @@ import Testing
     @Test func `the way of a packet`() {
         var sample = Self.sample
         sample.policy("p", of: "web", ingress: [], egress: [])
-        let rules = sample.policies.makeRules()
+        let rules = sample.makeRules()
         #expect(Set(rules.chains.values) == [[reset, "drop"]])
         let names = rules.chains.keys.sorted()
         #expect(
@@ -204,14 +204,14 @@ import Testing
             ingress: [
                 .init(peers: [.pods(PodSelection(.named("shop"), SamplePolicies.app("client")))])
             ])
-        let before = sample.policies.makeRules()
+        let before = sample.makeRules()
         let isNews = [
             sample.pod("shop", "stranger", "10.244.3.1"),
             sample.pod("shop", "client", "10.244.3.2"),
             sample.removePod("shop", "client", "10.244.2.6"),
         ]
         #expect(isNews == [false, true, true])
-        let after = sample.policies.makeRules()
+        let after = sample.makeRules()
         let name = after.sets.keys.first ?? ""
         #expect(
             after.script(replacing: before) == """
@@ -231,12 +231,12 @@ import Testing
             peers: [.pods(lab), blocks],
             ports: [.init(.tcp, .named("http")), .init(.sctp, .any), .init(.udp, .range(1...9))])
         sample.policy("p", of: "web", ingress: [rule], egress: [rule])
-        let first = sample.policies.makeRules()
+        let first = sample.makeRules()
         sample.pod("lab", "other", "10.244.3.8", ports: [.init(name: "http", number: 9_000)])
         sample.removePod("lab", "other", "10.244.2.8")
-        let second = sample.policies.makeRules()
+        let second = sample.makeRules()
         sample.policy("p", of: nil, ingress: [rule, .init()])
-        let third = sample.policies.makeRules()
+        let third = sample.makeRules()
         try Nft.check(
             first.script(replacing: nil), second.script(replacing: first),
             third.script(replacing: second), PolicyRules().script(replacing: third))
@@ -248,9 +248,9 @@ import Testing
         sample.pod("shop", "other", Self.web)
         #expect(sample.chain("ingress", of: Self.web) == nil)
         sample.removePod("shop", "web", Self.web)
-        #expect(sample.policies.makeRules().forward.contains { $0.contains(Self.web) })
+        #expect(sample.makeRules().forward.contains { $0.contains(Self.web) })
         sample.removePod("shop", "other", Self.web)
-        #expect(!sample.policies.makeRules().forward.contains { $0.contains(Self.web) })
+        #expect(!sample.makeRules().forward.contains { $0.contains(Self.web) })
     }
 
     @Test func `who had an address has it again when another one gives it up`() {

@@ -5,6 +5,7 @@ import Services
 /// The policies of a machine with the Pods 10.244.1.0/24, fed with values.
 struct SamplePolicies {
     var policies = NetworkPolicies(bridge: "pods")
+    private(set) var compiler = PolicyCompiler()
 
     init() {
         for (name, stage) in [("shop", "live"), ("lab", "test")] {
@@ -21,14 +22,25 @@ struct SamplePolicies {
         guard let address = IPv4Address(address) else { preconditionFailure("a legal address") }
         let isLocal = IPv4Network("10.244.1.0/24")?.contains(address) ?? false
         let traits = PodTraits(namespace: namespace, labels: ["app": app], ports: ports)
-        return policies.update(
+        _ = policies.update(
             ObjectName(namespace, "\(app)-\(address)"),
             PodPlace(traits, address: address, isLocal: isLocal))
+        return compile()
     }
 
     @discardableResult
     mutating func removePod(_ namespace: String, _ app: String, _ address: String) -> Bool {
-        policies.update(ObjectName(namespace, "\(app)-\(address)"), nil as PodPlace?)
+        _ = policies.update(ObjectName(namespace, "\(app)-\(address)"), nil as PodPlace?)
+        return compile()
+    }
+
+    /// Returns whether the rules have changed.
+    @discardableResult
+    mutating func compile() -> Bool { compiler.update(to: policies.sources) }
+
+    mutating func makeRules() -> PolicyRules {
+        compile()
+        return compiler.rules
     }
 
     mutating func policy(
@@ -60,7 +72,7 @@ struct SamplePolicies {
 
     /// The chain that judges a Pod's connections, each set under its elements in place of its name.
     mutating func chain(_ direction: String, of address: String) -> [String]? {
-        let rules = policies.makeRules()
+        let rules = makeRules()
         let field = direction == "ingress" ? "ip daddr vmap " : "ip saddr vmap "
         guard let ways = rules.forward.first(where: { $0.hasPrefix(field) }),
             let way = ways.dropFirst(field.count).split(whereSeparator: { ",{}".contains($0) })

@@ -31,6 +31,21 @@ enum AddressSet: Hashable {
         }
     }
 
+    /// Whether Pods of this namespace can be in the set.
+    func reaches(_ namespace: String, labels: [String: String]) -> Bool {
+        guard case .pods(let selections) = self else { return true }
+        return selections.contains { $0.namespaces.includes(namespace, labels: labels) }
+    }
+
+    /// Whether it matters to the set which of these labels a namespace has.
+    func distinguishes(_ some: [String: String], _ others: [String: String]) -> Bool {
+        guard case .pods(let selections) = self else { return false }
+        return selections.contains { selection in
+            guard case .labelled(let matcher) = selection.namespaces else { return false }
+            return matcher.matches(some) != matcher.matches(others)
+        }
+    }
+
     /// What a Pod adds to the set.
     func elements(
         of place: PodTraits, _ address: IPv4Address, namespaces: [String: [String: String]]
@@ -51,10 +66,16 @@ enum AddressSet: Hashable {
 
 extension PodSelection {
     func selects(_ pod: PodTraits, namespaces all: [String: [String: String]]) -> Bool {
-        switch namespaces {
-        case .named(let name): name == pod.namespace && pods.matches(pod.labels)
-        case .labelled(let labels):
-            labels.matches(all[pod.namespace] ?? [:]) && pods.matches(pod.labels)
+        pods.matches(pod.labels)
+            && namespaces.includes(pod.namespace, labels: all[pod.namespace] ?? [:])
+    }
+}
+
+extension PodSelection.Namespaces {
+    fileprivate func includes(_ namespace: String, labels: [String: String]) -> Bool {
+        switch self {
+        case .named(let name): name == namespace
+        case .labelled(let matcher): matcher.matches(labels)
         }
     }
 }

@@ -44,76 +44,35 @@ package struct PodPlace: Hashable, Sendable {
     }
 }
 
-/// All Pods of the cluster that have addresses, by what they share.
+/// All Pods of the cluster that have addresses, and whom each address belongs to.
 struct PodDirectory: Sendable {
-    /// What became of a Pod's place; steps count in their order.
-    struct Step {
-        var place: PodPlace
-        var isThere: Bool
-    }
-
-    private(set) var groups: [PodTraits: Set<IPv4Address>] = [:]
-    /// The Pods of this machine.
-    private(set) var local: [IPv4Address: PodTraits] = [:]
     private var places: [ObjectName: PodPlace] = [:]
-    /// Whom an address belongs to.
-    private var owners: [IPv4Address: ObjectName] = [:]
-    /// Who else says to have an address, as it may be given again before its former Pod is
-    /// forgotten or tells its new one. When the owner leaves, the last of them has it.
-    private var rivals: [IPv4Address: [ObjectName]] = [:]
+    /// Who says to have an address, as it may be given again before its former Pod is forgotten or
+    /// tells its new one. The last of them has it.
+    private var claimants: [IPv4Address: [ObjectName]] = [:]
+    /// How many Pods have these traits. They share the key, so that it takes its room once.
+    private var counts: [PodTraits: Int] = [:]
 
-    /// Takes what is known of a Pod now.
-    mutating func update(_ name: ObjectName, _ place: PodPlace?) -> [Step] {
-        let old = places[name]
+    func owner(of address: IPv4Address) -> PodPlace? {
+        claimants[address]?.last.flatMap { places[$0] }
+    }
+
+    /// Takes what is known of a Pod now, and returns the addresses whose owner may have changed.
+    mutating func update(_ name: ObjectName, _ place: PodPlace?) -> [IPv4Address] {
+        let old: PodPlace? = places[name]
         guard old != place else { return [] }
-        var steps: [Step] = []
         places[name] = nil
-        if let old { withdraw(old, of: name, &steps) }
-        if let place { claim(place, for: name, &steps) }
-        return steps
-    }
-
-    private mutating func withdraw(
-        _ place: PodPlace, of name: ObjectName, _ steps: inout [Step]
-    ) {
-        let address = place.address
-        guard owners[address] == name else {
-            rivals[address]?.removeAll { $0 == name }
-            if rivals[address]?.isEmpty == true { rivals[address] = nil }
-            return
+        if let old {
+            claimants[old.address]?.removeAll { $0 == name }
+            if claimants[old.address]?.isEmpty == true { claimants[old.address] = nil }
+            counts[old.traits] = counts[old.traits].flatMap { $0 > 1 ? $0 - 1 : nil }
         }
-        remove(place)
-        steps.append(Step(place: place, isThere: false))
-        guard let heir = rivals[address]?.popLast(), let other = places[heir] else { return }
-        if rivals[address]?.isEmpty == true { rivals[address] = nil }
-        places[heir] = add(other, of: heir)
-        steps.append(Step(place: other, isThere: true))
-    }
-
-    private mutating func claim(_ place: PodPlace, for name: ObjectName, _ steps: inout [Step]) {
-        if let owner = owners[place.address], let former = places[owner] {
-            remove(former)
-            steps.append(Step(place: former, isThere: false))
-            rivals[place.address, default: []].append(owner)
+        if var place {
+            claimants[place.address, default: []].append(name)
+            counts[place.traits, default: 0] += 1
+            if let index = counts.index(forKey: place.traits) { place.traits = counts[index].key }
+            places[name] = place
         }
-        places[name] = add(place, of: name)
-        steps.append(Step(place: place, isThere: true))
-    }
-
-    private mutating func remove(_ place: PodPlace) {
-        owners[place.address] = nil
-        local[place.address] = nil
-        groups[place.traits]?.remove(place.address)
-        if groups[place.traits]?.isEmpty == true { groups[place.traits] = nil }
-    }
-
-    /// The place with the traits that its group has, so that they take their room once.
-    private mutating func add(_ place: PodPlace, of name: ObjectName) -> PodPlace {
-        var place = place
-        owners[place.address] = name
-        groups[place.traits, default: []].insert(place.address)
-        if let index = groups.index(forKey: place.traits) { place.traits = groups[index].key }
-        if place.isLocal { local[place.address] = place.traits }
-        return place
+        return [old?.address, place?.address].compactMap { $0 }
     }
 }

@@ -26,7 +26,7 @@ extension Convergence {
             for (key, json) in objects {
                 _ = policies.update(key, json, on: machine.name.text)
             }
-            guard machine.policyRules != policies.makeRules() else { continue }
+            guard machine.policyRules != policies.sources.rules else { continue }
             return "\(machine.name) has other rules than the NetworkPolicies say"
         }
         return nil

@@ -80,7 +80,7 @@ enum TraceDigest {
                 digest.mix(route.podCIDR + route.gateway + (route.isTunnelled ? "!" : ""))
             }
         case .setProxyRules(let proxy, _): digest.mix(proxy.rules.script)
-        case .setPolicyRules(let rules): digest.mix(rules.script(replacing: nil))
+        case .setPolicyRules(let sources): digest.mix(sources.rules.script(replacing: nil))
         case .setRehearsalRules(let rules): digest.mix(rules?.script ?? "")
         case .sweepConnections(let sweep): digest.mix("\(sweep.servers.count) \(sweep.probed)")
         case .guardPods(let pods):

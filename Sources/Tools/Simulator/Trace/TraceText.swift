@@ -142,7 +142,7 @@ enum TraceText {
         case .configureNetwork(_, let podCIDR): "network \(podCIDR)"
         case .setRoutes(let routes): "\(routes.count) routes"
         case .setProxyRules(let proxy, _): "proxy rules, \(proxy.rules.script.utf8.count) B"
-        case .setPolicyRules(let rules): "policy rules, \(rules.chains.count) chains"
+        case .setPolicyRules(let sources): "policy rules, \(sources.rules.chains.count) chains"
         case .setRehearsalRules(let rules): rules == nil ? "no rehearsal" : "rehearsal rules"
         case .sweepConnections(let sweep):
             "resets to \(sweep.servers.count), from \(sweep.clients.count); probes \(sweep.probed)"

@@ -77,7 +77,8 @@ final class VirtualMachine {
     /// The LoadBalancer addresses that it answers ARP for.
     var announced: [IPv4Address] = []
     /// What judges the connections of its Pods; the kernel keeps it until the power is cut.
-    private(set) var policyRules = PolicyRules()
+    var policyRules: PolicyRules { policyCompiler.rules }
+    private var policyCompiler: PolicyCompiler = PolicyCompiler()
     /// How late the guard is.
     let guardDelay: Span
     /// What arrived while the machine was paused or busy, in order.
@@ -113,9 +114,9 @@ final class VirtualMachine {
     }
 
     /// Gives the kernel these rules, as a shell does.
-    func load(_ rules: PolicyRules) {
-        guard !rules.isProvisional || policyRules.isEmpty else { return }
-        policyRules = rules
+    func load(_ sources: PolicySources) {
+        guard !sources.isProvisional || policyRules.isEmpty else { return }
+        policyCompiler.update(to: sources)
     }
 
     /// A slow machine is at work, or has work waiting.

@@ -91,7 +91,7 @@ extension World {
         agents?.model.cutPower(number, for: nil)
         storage?.plugins[number]?.mounts = []
         machine.guarded = []
-        machine.load(PolicyRules())
+        machine.load(PolicySources())
         machine.guardArmedAt = nil
     }
 

@@ -91,12 +91,12 @@ extension NodeCore {
         if isNews == true { policyState.isStale = true }
     }
 
-    /// Tells the shell of rules that are complete.
+    /// Tells the shell of sources that are complete. It makes the rules, off the daemon loop.
     mutating func publishPolicies(into out: inout Outbox<DaemonEffect>) {
         guard policyState.isStale, policyState.load == nil else { return }
         policyState.isStale = false
-        var rules = policyState.policies?.makeRules() ?? PolicyRules()
-        rules.isProvisional = !observed.hasStarted
-        out.append(.setPolicyRules(rules))
+        var sources: PolicySources = policyState.policies?.sources ?? PolicySources()
+        sources.isProvisional = !observed.hasStarted
+        out.append(.setPolicyRules(sources))
     }
 }
