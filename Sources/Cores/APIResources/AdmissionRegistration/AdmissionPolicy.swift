@@ -43,7 +43,7 @@ package struct AdmissionPolicy: Sendable {
     package let paramKind: ParamKind?
     /// Whether a write goes on when an expression has no value.
     package let mayFail: Bool
-    package let bindings: [AdmissionBinding]
+    package var bindings: [AdmissionBinding]
     package let variables: [Variable]
     package let conditions: MatchConditions
     private let validations: [Validation]

@@ -5,13 +5,14 @@ import Store
 /// Who may do what. Administrators and podmesh's own parts may do all; machines what a kubelet
 /// needs; everybody else what roles that are bound to him allow (`rbac.authorization.k8s.io`).
 struct Authorizer: Sendable {
-    let roles: RoleIndex
+    private let shared: SharedRoles
+    var roles: RoleIndex { shared.index }
     /// What Pods and volumes there are, which decides what a machine may see.
     private let snapshot: Snapshot
 
     /// - Parameter snapshot: the state that the request is judged on.
-    init(roles: RoleIndex = RoleIndex(), snapshot: Snapshot = Snapshot()) {
-        self.roles = roles
+    init(roles: SharedRoles = .empty, snapshot: Snapshot = Snapshot()) {
+        shared = roles
         self.snapshot = snapshot
     }
 

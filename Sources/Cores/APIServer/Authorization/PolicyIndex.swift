@@ -1,28 +1,33 @@
+import JSON
 import Objects
 import Store
 
 /// What decides over requests in general: the roles with their bindings, and the FlowSchemas with
-/// their priority levels. Read once from a Store and kept until one of them changes.
+/// their priority levels.
 struct PolicyIndex: Sendable {
-    private(set) var roles = RoleIndex()
+    private(set) var roles: SharedRoles = .empty
     private(set) var flows = FlowIndex()
-    private var rolesRead = KindsRead(RoleIndex.kinds)
-    private var flowsRead = KindsRead(FlowIndex.kinds)
+    private var index: RoleIndex = RoleIndex()
+    private var levels: KindCache<JSON> = KindCache(.priorityLevelConfigurations)
+    private var schemas: KindCache<JSON> = KindCache(.flowSchemas)
     private var areLevelsNew = false
 
     /// Brings the index up to date with a state that it may know nothing of.
     mutating func refresh(from snapshot: Snapshot) {
-        if rolesRead.isOutdated(by: snapshot) { roles = RoleIndex(snapshot) }
-        if flowsRead.isOutdated(by: snapshot) {
-            flows = FlowIndex(snapshot)
-            areLevelsNew = true
-        }
+        if index.refresh(from: snapshot) { roles = SharedRoles(index) }
+        let count: Int =
+            levels.refresh(from: snapshot) { $1 }.count
+            + schemas.refresh(from: snapshot) { $1 }.count
+        guard count > 0 else { return }
+        flows = FlowIndex(levels: levels.values, schemas: schemas.values)
+        areLevelsNew = true
     }
 
     /// Follows changes that led from one state to another.
     mutating func follow(_ changes: [Change], from: Revision, to: Revision) {
-        rolesRead.follow(changes, from: from, to: to)
-        flowsRead.follow(changes, from: from, to: to)
+        index.follow(changes, from: from, to: to)
+        levels.follow(changes, from: from, to: to)
+        schemas.follow(changes, from: from, to: to)
     }
 
     /// The priority levels, when they are others than at the last call.

@@ -34,57 +34,85 @@ struct RoleIndex: Sendable {
     }
 
     /// A user or a group.
-    private struct Subject: Hashable, Sendable {
+    private struct Subject: Sendable {
         var name: String
         var isGroup = false
 
-        static func == (left: Self, right: Self) -> Bool {
-            left.isGroup == right.isGroup && left.name.isExactly(right.name)
+        /// Where the trees keep what the subject has in a namespace, or in the whole cluster.
+        func key(in namespace: String, binding: String = "") -> Key {
+            Key(group: isGroup ? "g" : "u", resource: name, namespace: namespace, name: binding)
         }
     }
 
-    private var rules: [RoleName: [PolicyRule]] = [:]
-    private var bindings: [Subject: [Binding]] = [:]
-    /// The rules that bindings give to each subject, once for each namespace and role.
-    private var grants: [Subject: [(namespace: String, rules: [PolicyRule])]] = [:]
+    /// A RoleBinding or a ClusterRoleBinding, once for each of its subjects.
+    private typealias Bound = [(subject: Subject, binding: Binding)]
 
-    static let kinds: [Resource] = [
-        .clusterRoles, .roles, .clusterRoleBindings, .roleBindings,
-    ]
+    private var clusterRoles: KindCache<[PolicyRule]> = KindCache(.clusterRoles)
+    private var roles: KindCache<[PolicyRule]> = KindCache(.roles)
+    private var clusterRoleBindings: KindCache<Bound> = KindCache(.clusterRoleBindings)
+    private var roleBindings: KindCache<Bound> = KindCache(.roleBindings)
+    /// By subject, namespace and name.
+    private var bindings: OrderedTree<Binding> = OrderedTree()
+    /// By subject and namespace: each role once, with the number of bindings that give it.
+    private var grants: OrderedTree<[(role: RoleName, count: Int)]> = OrderedTree()
 
-    init() {}
+    mutating func follow(_ changes: [Change], from: Revision, to: Revision) {
+        clusterRoles.follow(changes, from: from, to: to)
+        roles.follow(changes, from: from, to: to)
+        clusterRoleBindings.follow(changes, from: from, to: to)
+        roleBindings.follow(changes, from: from, to: to)
+    }
 
-    init(_ snapshot: Snapshot) {
-        for kind in [Resource.clusterRoles, .roles] {
-            for (key, document) in snapshot.list(.all(of: kind)) {
-                rules[RoleName(namespace: key.namespace, name: key.name)] =
-                    document.json.list("rules").map(PolicyRule.init)
+    /// Returns whether anything has changed.
+    mutating func refresh(from snapshot: Snapshot) -> Bool {
+        let roleCount: Int =
+            clusterRoles.refresh(from: snapshot) { $1.list("rules").map(PolicyRule.init) }.count
+            + roles.refresh(from: snapshot) { $1.list("rules").map(PolicyRule.init) }.count
+        let updates: [KindCache<Bound>.Update] =
+            clusterRoleBindings.refresh(from: snapshot, Self.bound)
+            + roleBindings.refresh(from: snapshot, Self.bound)
+        for update in updates {
+            for (subject, binding) in update.old ?? [] {
+                bindings.removeValue(
+                    forKey: subject.key(in: binding.namespace, binding: binding.name))
+                count(binding, of: subject, -1)
+            }
+            for (subject, binding) in update.new ?? [] {
+                bindings.updateValue(
+                    binding, forKey: subject.key(in: binding.namespace, binding: binding.name))
+                count(binding, of: subject, 1)
             }
         }
-        for kind in [Resource.clusterRoleBindings, .roleBindings] {
-            for (key, document) in snapshot.list(.all(of: kind)) {
-                add(document.json, named: key.name, in: key.namespace)
-            }
-        }
-        grants = bindings.mapValues { bindings in
-            var seen: [String: Set<RoleName>] = [:]
-            return bindings.filter { seen[$0.namespace, default: []].insert($0.role).inserted }
-                .map { ($0.namespace, rules[$0.role] ?? []) }
+        return roleCount + updates.count > 0
+    }
+
+    private mutating func count(_ binding: Binding, of subject: Subject, _ difference: Int) {
+        let key: Key = subject.key(in: binding.namespace)
+        var granted: [(role: RoleName, count: Int)] = grants[key] ?? []
+        let place: Int? = granted.firstIndex { $0.role == binding.role }
+        let count: Int = (place.map { granted.remove(at: $0).count } ?? 0) + difference
+        if count > 0 { granted.append((binding.role, count)) }
+        if granted.isEmpty {
+            grants.removeValue(forKey: key)
+        } else {
+            grants.updateValue(granted, forKey: key)
         }
     }
 
-    private mutating func add(_ json: JSON, named name: String, in namespace: String) {
-        var seen: Set<Subject> = []
+    private static func bound(_ key: Key, _ json: JSON) -> Bound {
+        var seen: Set<Key> = []
+        var bound: Bound = []
         for var subject in json.list("subjects") {
             // An account without a namespace is of the binding's.
-            if subject.text("namespace").isEmpty { subject["namespace"] = .string(namespace) }
-            let identity = Self.identity(of: subject)
-            guard seen.insert(identity).inserted else { continue }
+            if subject.text("namespace").isEmpty { subject["namespace"] = .string(key.namespace) }
+            let identity = identity(of: subject)
+            guard seen.insert(identity.key(in: "")).inserted else { continue }
             let binding = Binding(
-                namespace: namespace, role: Self.role(of: json, in: namespace), name: name,
-                subject: Self.description(of: subject))
-            bindings[identity, default: []].append(binding)
+                namespace: key.namespace, role: role(of: json, in: key.namespace), name: key.name,
+                subject: description(of: subject))
+            bound.append((identity, binding))
         }
+        return bound
     }
 
     private static func description(of subject: JSON) -> String {
@@ -113,26 +141,47 @@ struct RoleIndex: Sendable {
 
     /// Runs for every request, so it allocates nothing.
     func allows(_ action: Action, for user: UserInfo) -> Bool {
-        func allows(_ subject: Subject) -> Bool {
-            grants[subject]?.contains { grant in
-                (grant.namespace.isEmpty || grant.namespace == action.namespace)
-                    && grant.rules.contains { $0.allows(action) }
+        func allows(_ subject: Subject, in namespace: String) -> Bool {
+            grants[subject.key(in: namespace)]?.contains { grant in
+                self[grant.role]?.contains { $0.allows(action) } ?? false
             } ?? false
+        }
+        func allows(_ subject: Subject) -> Bool {
+            allows(subject, in: "")
+                || !action.namespace.isEmpty && allows(subject, in: action.namespace)
         }
         return allows(Subject(name: user.name))
             || user.groups.contains { allows(Subject(name: $0, isGroup: true)) }
     }
 
+    private subscript(role: RoleName) -> [PolicyRule]? {
+        role.namespace.isEmpty
+            ? clusterRoles[Resource.clusterRoles.key(name: role.name)]
+            : roles[Resource.roles.key(namespace: role.namespace, name: role.name)]
+    }
+
     /// The rules of a role; none when there is no such role.
-    func rules(of role: RoleName) -> [PolicyRule] { rules[role] ?? [] }
+    func rules(of role: RoleName) -> [PolicyRule] { self[role] ?? [] }
 
     /// Whether there is such a role.
-    func has(_ role: RoleName) -> Bool { rules[role] != nil }
+    func has(_ role: RoleName) -> Bool { self[role] != nil }
 
     private func bindings(of user: UserInfo, in namespace: String) -> [Binding] {
         let groups = user.groups.map { Subject(name: $0, isGroup: true) }
-        return ([Subject(name: user.name)] + groups).flatMap { bindings[$0] ?? [] }
-            .filter { $0.namespace.isEmpty || $0.namespace == namespace }
+        var found: [Binding] = []
+        for subject in [Subject(name: user.name)] + groups {
+            for scope in namespace.isEmpty ? [""] : ["", namespace] {
+                let start: Key = subject.key(in: scope)
+                let range: KeyRange =
+                    .namespace(group: start.group, resource: start.resource, namespace: scope)
+                bindings.forEach(from: start) { key, binding in
+                    guard range.contains(key) else { return false }
+                    found.append(binding)
+                    return true
+                }
+            }
+        }
+        return found
     }
 
     /// What a user may do in a namespace, or at the cluster scope when it is empty.
@@ -140,7 +189,7 @@ struct RoleIndex: Sendable {
         // Many bindings may give the same role.
         var seen: Set<RoleName> = []
         return bindings(of: user, in: namespace).filter { seen.insert($0.role).inserted }
-            .flatMap { rules[$0.role] ?? [] }
+            .flatMap { rules(of: $0.role) }
     }
 
     /// The roles that are bound to a user and are not there, in Kubernetes' words.
@@ -148,7 +197,7 @@ struct RoleIndex: Sendable {
         var missing: [String] = []
         var seen: Set<RoleName> = []
         for binding in bindings(of: user, in: namespace)
-        where rules[binding.role] == nil && seen.insert(binding.role).inserted {
+        where !has(binding.role) && seen.insert(binding.role).inserted {
             let kind = binding.role.namespace.isEmpty ? "clusterrole" : "role"
             missing.append("\(kind).rbac.authorization.k8s.io \"\(binding.role.name)\" not found")
         }
@@ -158,8 +207,17 @@ struct RoleIndex: Sendable {
     /// The binding that allows an action, in Kubernetes' words; those of the whole cluster first.
     func grant(of action: Action, to user: UserInfo) -> String? {
         let granting = bindings(of: user, in: action.namespace).filter { binding in
-            (rules[binding.role] ?? []).contains { $0.allows(action) }
+            rules(of: binding.role).contains { $0.allows(action) }
         }
         return (granting.first { $0.namespace.isEmpty } ?? granting.first)?.description
     }
+}
+
+/// One state of the roles behind one reference, because every request is handed it.
+final class SharedRoles: Sendable {
+    static let empty: SharedRoles = SharedRoles(RoleIndex())
+
+    let index: RoleIndex
+
+    init(_ index: RoleIndex) { self.index = index }
 }

@@ -1,4 +1,6 @@
 package import Base
+import JSON
+import Objects
 package import Store
 
 /// The bounds of fairness.
@@ -93,7 +95,9 @@ package struct FairnessCore: Sendable {
     /// How many seats each level of a Store has before any are lent, by its name.
     package static func nominalSeats(in snapshot: Snapshot) -> [(level: String, seats: Int)] {
         var core = FairnessCore()
-        core.configure(FlowIndex(snapshot).levels)
+        let levels: [JSON] =
+            snapshot.list(.all(of: .priorityLevelConfigurations)).map(\.document.json)
+        core.configure(FlowIndex(levels: levels, schemas: []).levels)
         return core.order.map { ($0, core.levels[$0]?.nominal ?? 0) }
     }
 

@@ -3,7 +3,6 @@ import APISchema
 import Base
 import JSON
 import Objects
-import Store
 
 /// The flow that a request belongs to and the priority level at which it waits
 /// (KEP-1040).
@@ -86,20 +85,18 @@ struct FlowIndex: Sendable {
     /// The flow of what is served at once whatever the schemas say.
     private(set) var exempt: FlowIdentity?
 
-    static let kinds: [Resource] = [.flowSchemas, .priorityLevelConfigurations]
-
     init() {}
 
-    init(_ snapshot: Snapshot) {
+    init(levels: [JSON], schemas: [JSON]) {
         var uids: [String: String] = [:]
-        levels = snapshot.list(.all(of: .priorityLevelConfigurations)).map { key, document in
-            let json = document.json
-            uids[key.name] = json["metadata"]?.text("uid") ?? ""
-            return PriorityLevel(name: key.name, json["spec"] ?? [:])
+        self.levels = levels.map { json in
+            let name: String = json["metadata"]?.text("name") ?? ""
+            uids[name] = json["metadata"]?.text("uid") ?? ""
+            return PriorityLevel(name: name, json["spec"] ?? [:])
         }
-        let schemas = snapshot.list(.all(of: .flowSchemas)).map { key, document in
-            let json = document.json
-            return (json["spec"]?.count("matchingPrecedence") ?? 0, key.name, json)
+        let schemas = schemas.map { json in
+            let name: String = json["metadata"]?.text("name") ?? ""
+            return (json["spec"]?.count("matchingPrecedence") ?? 0, name, json)
         }.sorted { ($0.0, $0.1) < ($1.0, $1.1) }
         for (_, name, json) in schemas {
             let spec = json["spec"] ?? [:]

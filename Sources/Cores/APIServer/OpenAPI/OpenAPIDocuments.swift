@@ -25,11 +25,11 @@ package struct OpenAPIDocuments: Sendable {
     package mutating func serve(_ registry: ResourceRegistry) {
         let definitions = registry.definitions.filter { $0.custom != nil }
         remotes = registry.remotes
-        let known = custom
+        let known: [String?: [OpenAPISection]] = Dictionary(grouping: custom, by: \.apiVersion)
         custom = Dictionary(grouping: definitions, by: \.resource.apiVersion)
             .sorted { $0.key < $1.key }
-            .map { _, definitions in
-                known.first { $0.describes(definitions) }
+            .map { apiVersion, definitions in
+                known[apiVersion]?.first { $0.describes(definitions) }
                     ?? OpenAPISection(definitions, isCustom: true)
             }
     }

@@ -144,7 +144,7 @@ package struct APICore: Sendable {
     ) -> APIOutcome {
         var evaluation = evaluation(of: request, snapshot: snapshot, at: wall, with: random)
         defer { random = evaluation.random }
-        if !webhooks.isEmpty { evaluation.webhooks = webhooks }
+        if !webhooks.isEmpty { evaluation.webhooks = webhooks.all }
         if mayAsk {
             evaluation.inquiry = WebhookInquiry(answers ?? WebhookAnswers(seed: 0, at: wall))
             if answers == nil { evaluation.policySteps = PolicyProgress.stepsOffLoop }
@@ -174,7 +174,7 @@ package struct APICore: Sendable {
         evaluation.contacts = contacts
         evaluation.lostNodes = lostNodes
         evaluation.indexes = indexes
-        evaluation.admissionPolicies = admission
+        evaluation.admissionPolicies = admission.all
         if request.needsRoles || hasDynamicAdmission {
             evaluation.authorizer = Authorizer(roles: policies.roles, snapshot: snapshot)
         }
@@ -215,7 +215,7 @@ package struct APICore: Sendable {
         evaluation.lostNodes = lostNodes
         evaluation.options = WriteOptions(manager: user.managerName)
         if hasDynamicAdmission {
-            evaluation.admissionPolicies = admission
+            evaluation.admissionPolicies = admission.all
             evaluation.authorizer = Authorizer(roles: policies.roles, snapshot: snapshot)
         }
         guard mayAsk else {
@@ -224,7 +224,7 @@ package struct APICore: Sendable {
         }
         let answers = answers ?? WebhookAnswers(seed: random.next(), at: wall)
         evaluation.random = answers.random
-        if !webhooks.isEmpty { evaluation.webhooks = webhooks }
+        if !webhooks.isEmpty { evaluation.webhooks = webhooks.all }
         evaluation.inquiry = WebhookInquiry(answers)
         let outcome = Self.outcome(of: write, &evaluation)
         guard var inquiry = evaluation.inquiry, inquiry.isOpen else { return outcome }

@@ -28,11 +28,11 @@ struct Evaluation: Sendable {
     var lostNodes: Set<String> = []
     var indexes: SelectorIndexes?
     /// The admission policies in force.
-    var admissionPolicies = AdmissionPolicyIndex.empty
+    var admissionPolicies: Admitters<AdmissionPolicy> = Admitters()
     /// The steps that policies may still take before the evaluation pauses.
     var policySteps: Int = PolicyProgress.stepsOnLoop
     /// Nil while no webhook judges writes.
-    var webhooks: WebhookIndex?
+    var webhooks: Admitters<Webhook>?
     /// Whom it asks; nil while there is nobody who could be.
     var inquiry: WebhookInquiry?
     /// What decoding has found in the body. It may explain a refusal: a field with a typo in its

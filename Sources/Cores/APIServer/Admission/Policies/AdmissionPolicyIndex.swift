@@ -2,49 +2,64 @@ import APIResources
 import Objects
 import Store
 
-/// The admission policies that are bound, by their names. Read once from a Store and kept until a
-/// policy or a binding changes.
+/// The admission policies that are bound, by their names. Each is compiled once.
 struct AdmissionPolicyIndex: Sendable {
-    /// Those that change writes.
-    private(set) var mutators: [AdmissionPolicy] = []
-    /// Those that judge writes.
-    private(set) var validators: [AdmissionPolicy] = []
-    private var read = KindsRead([
-        .mutatingAdmissionPolicies, .mutatingAdmissionPolicyBindings,
-        .validatingAdmissionPolicies, .validatingAdmissionPolicyBindings,
-    ])
+    private struct Family: Sendable {
+        var policies: KindCache<AdmissionPolicy>
+        var bindings: KindCache<AdmissionBinding>
+        var bound: [AdmissionPolicy] = []
 
-    var isEmpty: Bool { mutators.isEmpty && validators.isEmpty }
+        mutating func refresh(from snapshot: Snapshot) {
+            let count: Int =
+                policies.refresh(from: snapshot) { AdmissionPolicy($1, bindings: []) }.count
+                + bindings.refresh(from: snapshot) { AdmissionBinding($1) }.count
+            guard count > 0 else { return }
+            let byPolicy: [String: [AdmissionBinding]] =
+                Dictionary(grouping: bindings.values, by: \.policyName)
+            bound = policies.values.compactMap { policy in
+                var policy: AdmissionPolicy = policy
+                policy.bindings = byPolicy[policy.name] ?? []
+                return policy.bindings.isEmpty ? nil : policy
+            }
+        }
+
+        mutating func follow(_ changes: [Change], from: Revision, to: Revision) {
+            policies.follow(changes, from: from, to: to)
+            bindings.follow(changes, from: from, to: to)
+        }
+    }
+
+    private var mutation: Family = Family(
+        policies: KindCache(.mutatingAdmissionPolicies),
+        bindings: KindCache(.mutatingAdmissionPolicyBindings))
+    private var validation: Family = Family(
+        policies: KindCache(.validatingAdmissionPolicies),
+        bindings: KindCache(.validatingAdmissionPolicyBindings))
+
+    var all: Admitters<AdmissionPolicy> {
+        Admitters(mutators: mutation.bound, validators: validation.bound)
+    }
+    var isEmpty: Bool { mutation.bound.isEmpty && validation.bound.isEmpty }
 
     /// Brings the index up to date with a state that it may know nothing of.
     mutating func refresh(from snapshot: Snapshot) {
-        guard read.isOutdated(by: snapshot) else { return }
-        mutators = Self.policies(
-            .mutatingAdmissionPolicies, boundBy: .mutatingAdmissionPolicyBindings, in: snapshot)
-        validators = Self.policies(
-            .validatingAdmissionPolicies, boundBy: .validatingAdmissionPolicyBindings,
-            in: snapshot)
+        mutation.refresh(from: snapshot)
+        validation.refresh(from: snapshot)
     }
 
     /// Follows changes that led from one state to another.
     mutating func follow(_ changes: [Change], from: Revision, to: Revision) {
-        read.follow(changes, from: from, to: to)
-    }
-
-    private static func policies(
-        _ policies: Resource, boundBy bindings: Resource, in snapshot: Snapshot
-    ) -> [AdmissionPolicy] {
-        let bindings = Dictionary(
-            grouping: snapshot.list(.all(of: bindings)).map { AdmissionBinding($0.document.json) },
-            by: \.policyName)
-        guard !bindings.isEmpty else { return [] }
-        return snapshot.list(.all(of: policies)).compactMap { item in
-            bindings[item.key.name].map { AdmissionPolicy(item.document.json, bindings: $0) }
-        }
+        mutation.follow(changes, from: from, to: to)
+        validation.follow(changes, from: from, to: to)
     }
 }
 
-extension AdmissionPolicyIndex {
-    /// Made once, as every evaluation begins with it.
-    static let empty = AdmissionPolicyIndex()
+/// The policies or the webhooks in force, in the order in which they are asked.
+struct Admitters<Admitter: Sendable>: Sendable {
+    /// Those that change writes.
+    var mutators: [Admitter] = []
+    /// Those that judge writes.
+    var validators: [Admitter] = []
+
+    var isEmpty: Bool { mutators.isEmpty && validators.isEmpty }
 }

@@ -1,40 +1,34 @@
 import APIResources
 import APISchema
+import JSON
 import Objects
 import Store
 
 /// The webhooks of a cluster in the order in which they are asked: configurations by their names.
-/// Read once from a Store and kept until a configuration changes.
 struct WebhookIndex: Sendable {
-    private(set) var mutators: [Webhook] = []
-    private(set) var validators: [Webhook] = []
-    private var read = KindsRead([
-        .mutatingWebhookConfigurations, .validatingWebhookConfigurations,
-    ])
+    private(set) var all: Admitters<Webhook> = Admitters()
+    private var mutatingOnes: KindCache<[Webhook]> = KindCache(.mutatingWebhookConfigurations)
+    private var validatingOnes: KindCache<[Webhook]> = KindCache(.validatingWebhookConfigurations)
 
-    var isEmpty: Bool { mutators.isEmpty && validators.isEmpty }
+    var isEmpty: Bool { all.isEmpty }
 
     /// Brings the index up to date with a state that it may know nothing of.
     mutating func refresh(from snapshot: Snapshot) {
-        guard read.isOutdated(by: snapshot) else { return }
-        mutators = Self.webhooks(
-            of: .mutatingWebhookConfigurations, in: snapshot, areMutating: true)
-        validators = Self.webhooks(
-            of: .validatingWebhookConfigurations, in: snapshot, areMutating: false)
+        if !mutatingOnes.refresh(from: snapshot, { Self.read($0, $1, areMutating: true) }).isEmpty {
+            all.mutators = Array(mutatingOnes.values.joined())
+        }
+        if !validatingOnes.refresh(from: snapshot, { Self.read($0, $1) }).isEmpty {
+            all.validators = Array(validatingOnes.values.joined())
+        }
     }
 
     /// Follows changes that led from one state to another.
     mutating func follow(_ changes: [Change], from: Revision, to: Revision) {
-        read.follow(changes, from: from, to: to)
+        mutatingOnes.follow(changes, from: from, to: to)
+        validatingOnes.follow(changes, from: from, to: to)
     }
 
-    private static func webhooks(
-        of kind: Resource, in snapshot: Snapshot, areMutating: Bool
-    ) -> [Webhook] {
-        snapshot.list(.all(of: kind)).flatMap { key, document in
-            document.json.list("webhooks").map {
-                Webhook($0, of: key.name, isMutating: areMutating)
-            }
-        }
+    private static func read(_ key: Key, _ json: JSON, areMutating: Bool = false) -> [Webhook] {
+        json.list("webhooks").map { Webhook($0, of: key.name, isMutating: areMutating) }
     }
 }
