@@ -86,6 +86,8 @@ package struct DaemonLimits: Sendable, Equatable {
     package var watchesPerUserMax = 10_000
     /// Scans at a time, of all limited priority levels together; each level has one at least.
     package var scanSeats = 8
+    /// Clients' writes and watch replays that one step evaluates; more go to the scan threads.
+    package var stepEvaluationsMax: Int = 64
     /// How long a client's request may wait for the log before it gets 504.
     package var requestTimeout = Span.seconds(30)
     /// How long a controller's or kubelet's write may wait before it is told to retry.

@@ -71,7 +71,7 @@ package enum DaemonEffect: Sendable {
     /// The answer to `.barrier`: its reads may be evaluated with the newest view, or are refused.
     case barrierPassed(Ticket, StatusError?)
     /// Evaluate it on another thread, give the client a response if it comes to one, and answer
-    /// with `.scanned`.
+    /// with `.scanned`. For a watch, first wait until its client has read what it was sent.
     indirect case scan(Ticket, Scan)
     case beginWatch(Ticket, contentType: String)
     /// The same for many clients.

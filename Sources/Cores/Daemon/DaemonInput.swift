@@ -58,8 +58,8 @@ package enum DaemonInput: Sendable {
     /// Reads wait beside the loop until this machine holds every write that was acknowledged before
     /// now; answered by `.barrierPassed`.
     case barrier(Ticket)
-    /// The answer to `.scan`: the watch that it came to, or nil when the client has its response.
-    indirect case scanned(Ticket, ScannedWatch?)
+    /// The answer to `.scan`: its result, or nil when the client has its response or has left.
+    indirect case scanned(Ticket, ScanResult?)
     /// A call to the Store from a machine's link; answered by `.answerCall`.
     case call(Ticket, StoreCall)
     /// The client of a request or watch is gone.

@@ -66,11 +66,12 @@ final class APIFront: HTTPRequestReceiver {
         let hasKeys: Bool = tokens.withLockedValue { !$0.keys.isEmpty }
         let credential = credential(of: request)
         guard hasKeys || credential != .invalid else { return exchange.refuse(APICore.justStarted) }
+        exchange.credential = credential
         let isHeavy =
             request.body.count >= HeavyWorkPolicy.bytesMin
             || !request.body.isEmpty && Self.isYAML(request.header("content-type") ?? "")
         guard isHeavy else { return read(request, of: credential, exchange) }
-        offload(holding: request.body.count, for: credential, exchange) { [self] in
+        offload(holding: request.body.count, for: exchange) { [self] in
             read(request, of: credential, exchange)
         }
     }
@@ -108,10 +109,10 @@ final class APIFront: HTTPRequestReceiver {
     }
 
     private func offload(
-        holding bytes: Int, for credential: Credential, _ exchange: HTTPExchange,
-        _ work: @escaping @Sendable () -> Void
+        holding bytes: Int, for exchange: HTTPExchange, _ work: @escaping @Sendable () -> Void
     ) {
-        let client: [UInt8] = HeavyWorkPolicy.client(of: credential)
+        let client: [UInt8] =
+            HeavyWorkPolicy.client(of: exchange.credential, on: exchange.connectionNumber)
         let count = bytes + HTTPLimits.streamBytes
         guard !heavyWork.submit(holding: count, for: client, work) else { return }
         exchange.refuse(HeavyWorkPolicy.rejection)
@@ -192,18 +193,22 @@ final class APIFront: HTTPRequestReceiver {
         switch verdict {
         case .respond(let response):
             auditor?.write(input.audit?.completed(response, at: .now))
-            let exchange = input.exchange
-            guard response.body.count >= HeavyWorkPolicy.bytesMin else {
-                return exchange.respond(response)
-            }
-            offload(holding: response.body.count, for: input.request.credential, exchange) {
-                exchange.respond(encodingHere: response) {}
-            }
+            send(response, to: input.exchange)
         case .write(let write):
             input.evaluated = write
             post(.request(input), from: loop)
         case .awaitsBarrier: post(.read(input), from: loop)
         case .undecided, nil: post(.request(input), from: loop)
+        }
+    }
+
+    /// A large response is encoded on another thread, or rejected when too many wait for that.
+    func send(_ response: APIResponse, to exchange: HTTPExchange) {
+        guard response.writtenBytes >= HeavyWorkPolicy.bytesMin else {
+            return exchange.respond(response)
+        }
+        offload(holding: response.writtenBytes, for: exchange) {
+            exchange.respond(encodingHere: response) {}
         }
     }
 

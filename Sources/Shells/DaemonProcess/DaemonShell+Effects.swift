@@ -301,27 +301,11 @@ extension DaemonShell {
     func respond(_ ticket: Ticket, _ response: APIResponse) {
         guard let client = exchanges.removeValue(forKey: ticket) else { return }
         auditor?.write(client.audit?.completed(response, at: .now))
-        client.exchange.respond(response)
-    }
-
-    /// A scan is over when its response has been encrypted, which costs as much as making it.
-    private func run(_ ticket: Ticket, _ scan: Scan) {
-        guard let client = exchanges[ticket] else { return receive(.scanned(ticket, nil)) }
-        scanThreads.submit { [self, auditor] _ in
-            switch scan.evaluate() {
-            case .watch(let watch): deliver(.scanned(ticket, watch))
-            case .response(let response):
-                auditor?.write(client.audit?.completed(response, at: .now))
-                client.exchange.respond(encodingHere: response) {
-                    self.eventLoop.execute { self.assumeIsolated { $0.endScan(ticket) } }
-                }
-            }
+        // Only a read may still be rejected.
+        guard client.request.head.method == .GET, let front else {
+            return client.exchange.respond(response)
         }
-    }
-
-    private func endScan(_ ticket: Ticket) {
-        exchanges[ticket] = nil
-        receive(.scanned(ticket, nil))
+        front.send(response, to: client.exchange)
     }
 
     private func beginWatch(_ ticket: Ticket, _ contentType: String) {

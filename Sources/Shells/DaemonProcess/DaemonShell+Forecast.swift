@@ -1,8 +1,8 @@
 import APIServer
 import Base
 import Daemon
+import HTTP
 import NIOCore
-import NIOPosix
 import Objects
 
 /// `GET /podmesh/v1/failover`.
@@ -21,7 +21,7 @@ extension DaemonShell {
             return respond(ticket, .status(.needsServer))
         }
         forecastCount += 1
-        scanThreads.submit { [self] _ in
+        ScanThreads.run(for: exchanges[ticket]?.exchange) { [self] in
             let response: APIResponse = query.response(about: node)
             eventLoop.execute {
                 self.assumeIsolated { shell in

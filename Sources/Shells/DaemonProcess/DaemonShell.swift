@@ -55,7 +55,6 @@ actor DaemonShell {
     var pathProblems: [HostProblem] = []
     let arp: ARPResponder
     let jobs = JobQueue()
-    let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
     nonisolated let webhooks = WebhookClient()
     nonisolated let frontProxy = FrontProxy()
     var podGuard: PodGuard
@@ -192,7 +191,6 @@ actor DaemonShell {
     ) {
         self.pacer = pacer.value
         self.auditor = auditor
-        scanThreads.start()
         publishView()
         self.datagrams = datagrams.value
         self.links = links.value

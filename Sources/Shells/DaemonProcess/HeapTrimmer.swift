@@ -11,6 +11,8 @@ enum HeapTrimmer {
     /// The daemon's CPU time between trims: at least this, and so many times what the last took.
     private static let workMin: Span = .milliseconds(100)
     private static let workPerTrim: Int64 = 200
+    /// A daemon that falls idle after it has freed much takes long to use that CPU time.
+    private static let periodsMax: Int = 12
     /// Larger blocks are mapped one by one. Most list responses stay below it.
     private static let blockBytesMax: Int32 = 4 << 20
     private static let queue: DispatchQueue = DispatchQueue(label: "podmesh.heap")
@@ -21,9 +23,11 @@ enum HeapTrimmer {
         trim(afterCPU: .zero)
     }
 
-    private static func trim(afterCPU due: Span) {
+    private static func trim(afterCPU due: Span, periodsLeft: Int = periodsMax) {
         queue.asyncAfter(deadline: .now() + period) {
-            guard cpuTime(CLOCK_PROCESS_CPUTIME_ID) >= due else { return trim(afterCPU: due) }
+            guard cpuTime(CLOCK_PROCESS_CPUTIME_ID) >= due || periodsLeft <= 1 else {
+                return trim(afterCPU: due, periodsLeft: periodsLeft - 1)
+            }
             let start: Span = cpuTime(CLOCK_THREAD_CPUTIME_ID)
             malloc_trim(0)
             let cost: Span = cpuTime(CLOCK_THREAD_CPUTIME_ID) - start

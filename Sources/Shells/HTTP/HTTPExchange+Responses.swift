@@ -7,6 +7,7 @@ extension HTTPExchange {
     package static let cacheControl = ("Cache-Control", "no-cache, private")
 
     package func respond(_ response: APIResponse) {
+        guard !beginLongList(response) else { return }
         let response: APIResponse = prefersProtobuf ? response.inProtobuf : response
         respond(code: response.code, headers: Self.headers(of: response), body: response.sentBody)
     }
@@ -17,6 +18,7 @@ extension HTTPExchange {
     package func respond(
         encodingHere response: APIResponse, onTaken: @escaping @Sendable () -> Void
     ) {
+        guard !beginLongList(response) else { return onTaken() }
         let response: APIResponse = prefersProtobuf ? response.inProtobuf : response
         let answer = encode(
             code: response.code, headers: Self.headers(of: response), body: response.sentBody)
@@ -24,6 +26,18 @@ extension HTTPExchange {
             send(answer)
             onTaken()
         }
+    }
+
+    /// False for any other response.
+    private func beginLongList(_ response: APIResponse) -> Bool {
+        guard response.writtenBytes == 0,
+            let pieces = ListPieces(
+                response, prefersProtobuf: prefersProtobuf, isIndented: isReadByPerson)
+        else { return false }
+        var response: APIResponse = response
+        response.contentType = pieces.contentType
+        ListSender.send(pieces, code: response.code, headers: Self.headers(of: response), to: self)
+        return true
     }
 
     private static func headers(of response: APIResponse) -> [(String, String)] {

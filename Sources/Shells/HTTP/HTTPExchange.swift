@@ -1,3 +1,4 @@
+package import APIServer
 import Base
 import HostSystem
 import JSON
@@ -22,7 +23,7 @@ package final class HTTPExchange: Sendable {
     package let isStream: Bool
     /// Answers to HEAD tell the length of a body that they do not have (RFC 9110 §9.3.2).
     private let isHead: Bool
-    private let acceptsGzip: Bool
+    let acceptsGzip: Bool
     private let writer: NIOLoopBoundBox<any HTTPAnswerWriter>
     private let state: NIOLockedValueBox<State>
 
@@ -40,7 +41,19 @@ package final class HTTPExchange: Sendable {
         var code: Int?
         var isReadByPerson = false
         var prefersProtobuf: Bool = false
+        var credential: Credential = .none
+        /// Called when nothing waits for the reader any more.
+        var onRead: (@Sendable () -> Void)?
     }
+
+    /// Whose share of the scan threads the exchange uses.
+    package var credential: Credential {
+        get { state.withLockedValue { $0.credential } }
+        set { state.withLockedValue { $0.credential = newValue } }
+    }
+
+    /// The same for all exchanges of a connection.
+    package var connectionNumber: Int { Int(bitPattern: ObjectIdentifier(connection)) }
 
     /// Whether a person reads the answer, who wants JSON over several lines.
     package var isReadByPerson: Bool {
@@ -95,6 +108,7 @@ package final class HTTPExchange: Sendable {
             return state.onClose
         }
         action?()
+        state.withLockedValue { $0.onRead.take() }?()
         reportEnd()
     }
 
@@ -152,6 +166,11 @@ package final class HTTPExchange: Sendable {
     }
 
     private static let uncountedBytes = 32 * 1024
+
+    /// Holds room among the unread answers until ``release(claim:)``.
+    func claim(_ count: Int) -> MemoryBudget.Claim { pipeline.answers.claim(count, on: connection) }
+
+    func release(claim: MemoryBudget.Claim) { pipeline.answers.release(claim) }
 
     /// Holds room among the unread answers until the promise is kept or broken.
     private func claimRoom(_ count: Int) -> EventLoopPromise<Void> {
@@ -233,9 +252,29 @@ package final class HTTPExchange: Sendable {
     }
 
     private func release(_ count: Int) {
-        state.withLockedValue { state in
+        let onRead: (@Sendable () -> Void)? = state.withLockedValue { state in
             state.outstandingBytes -= count
             if count == state.longestPiece { state.longestPiece = 0 }
+            return state.outstandingBytes == 0 ? state.onRead.take() : nil
+        }
+        onRead?()
+    }
+
+    /// Calls back once, when the connection has taken all pieces or is closed. The caller holds an
+    /// old state of the Store, so a client that reads nothing for long is disconnected.
+    package func whenRead(_ action: @escaping @Sendable () -> Void) {
+        channel.eventLoop.execute { [self] in
+            guard outstandingBytes > 0, channel.isActive else { return action() }
+            let timer: Scheduled<Void> = channel.eventLoop.scheduleTask(in: limits.readTimeout) {
+                [self] in
+                if isStream { channel.close(promise: nil) } else { TLSRecordPacker.abort(channel) }
+            }
+            state.withLockedValue { state in
+                state.onRead = {
+                    timer.cancel()
+                    action()
+                }
+            }
         }
     }
 

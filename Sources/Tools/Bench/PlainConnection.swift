@@ -75,18 +75,27 @@ final class PlainConnection {
         }
     }
 
-    /// A whole answer with a length; its code and body.
+    /// A whole answer, with a length or in chunks; its code and body.
     func answer() throws -> (code: Int, body: [UInt8]) {
         let head = String(decoding: try read(until: "\r\n\r\n"), as: UTF8.self).lowercased()
         let code = head.splitBytes(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
         let line = head.splitBytes(separator: "\r\n").first { $0.hasBytePrefix("content-length:") }
         let length = line.flatMap { Int($0.dropFirst(15).filter { $0 != " " }) }
-        guard let length else {
-            return (code, try read(until: "0\r\n\r\n"))
+        if let length { return (code, try read(count: length)) }
+        var body: [UInt8] = []
+        while true {
+            let digits: String =
+                String(decoding: try read(until: "\r\n").dropLast(2), as: UTF8.self)
+            let count: Int = Int(UInt32(digits, radix: 16) ?? 0)
+            body += try read(count: count + 2).dropLast(2)
+            if count == 0 { return (code, body) }
         }
-        while buffer.count < length { try fill() }
-        defer { buffer.removeFirst(length) }
-        return (code, Array(buffer[..<length]))
+    }
+
+    private func read(count: Int) throws -> [UInt8] {
+        while buffer.count < count { try fill() }
+        defer { buffer.removeFirst(count) }
+        return Array(buffer[..<count])
     }
 
     /// Where the first occurrence of some bytes within a range of others ends.

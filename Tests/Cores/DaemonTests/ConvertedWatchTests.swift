@@ -138,6 +138,33 @@ import Testing
         #expect(try events(watch, machine) == ["ADDED a", "BOOKMARK"])
     }
 
+    @Test func `a long replay of the stored version leaves the loop`() throws {
+        var machine = try machine()
+        let names = ["a"] + (10..<50).map { "w-\($0)" }
+        for name in names.dropFirst() { write(name, in: &machine) }
+        machine.wake(after: .milliseconds(1))
+        machine.isScanning = false
+        let watch = machine.request(.get, Self.old, query: "watch=1")
+        write("late", in: &machine)
+        #expect(machine.watchBytes[watch] == nil)
+        machine.finishScan()
+        write("live", in: &machine)
+        #expect(try machine.events(of: watch) == (names + ["late", "live"]).map { "ADDED \($0)" })
+    }
+
+    @Test func `a list leaves the loop, also after the webhook has answered`() throws {
+        var machine = try machine()
+        machine.isScanning = false
+        let list = machine.request(.get, Self.new)
+        try #require(machine.scans.count == 1)
+        machine.finishScan()
+        machine.give(try answer(machine.webhookCalls[0]))
+        try #require(machine.scans.count == 1)
+        machine.finishScan()
+        let response = try #require(machine.responses[list])
+        #expect(try JSON(parsing: response.body)["items"]?[0]?["made"] == "acme.io/v2")
+    }
+
     @Test func `a client waits for its object`() throws {
         var machine = try machine()
         let ticket = machine.request(.get, Self.new + "/a")

@@ -1,4 +1,5 @@
 import APIServer
+import Base
 import Daemon
 import Testing
 
@@ -21,6 +22,42 @@ import Testing
         #expect(queue.submit(2, holding: 1, for: "b") == .rejected)
         #expect(queue.finish(for: "a") == nil)
         #expect(queue.submit(2, holding: 1, for: "b") == .run)
+    }
+
+    @Test(arguments: ["admin", "alice"])
+    func `a quiet client's job is next, whoever shares its name`(user: String) throws {
+        typealias Queue = FairShareQueue<Int>
+        var queue = Queue()
+        for number in 1...32 {
+            queue.add(number, for: Queue.Client(user: Array("admin".utf8), connection: number))
+        }
+        var counts: [Int: Int] = [:]
+        for turn in 1...640 {
+            let isQuiet = turn > 32 && turn % 5 == 0
+            if isQuiet { queue.add(0, for: Queue.Client(user: Array(user.utf8), connection: 0)) }
+            let taken = queue.next()
+            let (job, client) = try #require(taken)
+            #expect((job == 0) == isQuiet)
+            queue.charge(.milliseconds(job == 0 ? 1 : 200), to: client)
+            if job != 0 { queue.add(job, for: client) }
+            counts[job, default: 0] += 1
+        }
+        #expect((1...32).allSatisfy { (15...18).contains(counts[$0] ?? 0) })
+    }
+
+    @Test func `a user gains no time by opening connections`() throws {
+        typealias Queue = FairShareQueue<String>
+        var queue = Queue()
+        for number in 1...100 { queue.add("many", for: .init(user: [1], connection: number)) }
+        for _ in 1...100 { queue.add("one", for: .init(user: [2], connection: 0)) }
+        var count = 0
+        for _ in 1...100 {
+            let taken = queue.next()
+            let (job, client) = try #require(taken)
+            queue.charge(.milliseconds(10), to: client)
+            if job == "one" { count += 1 }
+        }
+        #expect(count == 50)
     }
 
     @Test func `the oldest reservations are evicted until a quarter is free`() {

@@ -236,7 +236,7 @@ struct OneMachine {
         case .response(let response):
             responses[ticket] = response
             return .scanned(ticket, nil)
-        case .watch(let watch): return .scanned(ticket, watch)
+        case .result(let result): return .scanned(ticket, result)
         }
     }
 

@@ -89,6 +89,28 @@ import Testing
         #expect(try told(one[1]).count == 2)
     }
 
+    @Test func `Tables share their events, and each gets its columns once`() throws {
+        var machine = try OneMachine()
+        var watches: [Ticket] = []
+        for (ticket, name) in [(Ticket(900), "a"), (Ticket(901), "b")] {
+            let request = APIRequest(
+                .get, Self.path, query: "watch=1&resourceVersion=\(machine.core.store.revision)",
+                accept: "application/json;g=meta.k8s.io;v=v1;as=Table",
+                credential: .user(.system("admin")))
+            machine.give(.request(ticket, request))
+            machine.request(.post, Self.path, body: OneMachine.configMap(name))
+            watches.append(ticket)
+        }
+        machine.request(.post, Self.path, body: OneMachine.configMap("c"))
+        let events = watches.map { machine.watchBytes[$0] ?? [] }
+        let hasColumns = try events.map {
+            try $0.map { try JSON(parsing: $0)["object"]?["columnDefinitions"]?.array != nil }
+        }
+        #expect(hasColumns == [[true, false, false], [true, false]])
+        let storage = events.map { $0.last?.withUnsafeBytes(\.baseAddress) }
+        #expect(storage[0] == storage[1])
+    }
+
     @Test func `writes that follow each other all take effect`() throws {
         var machine = try OneMachine()
         let tickets = (0..<12).map { number in

@@ -28,6 +28,14 @@ import Testing
         #expect(try decompress(packed) == bytes)
     }
 
+    @Test func `pieces make one body`() throws {
+        var random = Random(seed: 1)
+        let pieces = [0, 300_000, 5, 70_000].map { (0..<$0).map { _ in UInt8(random.below(256)) } }
+        let gzip = try #require(Gzip())
+        let packed = pieces.enumerated().flatMap { gzip.compress($1, isLast: $0 == 3) }
+        #expect(try decompress(packed) == pieces.flatMap { $0 })
+    }
+
     @Test(arguments: 1...20)
     func `repeated words shrink to less than half and come back`(_ seed: Int) throws {
         var random = Random(seed: UInt64(seed))

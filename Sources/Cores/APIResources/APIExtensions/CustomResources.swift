@@ -11,6 +11,8 @@ package struct DefinitionOrigin: Sendable {
     let precondition: Precondition
     /// Whether it is being deleted, so that no more objects may come.
     package let isGoing: Bool
+    /// Whether a schema may have CEL rules, which is known without compiling it.
+    package let mayHaveRules: Bool
 }
 
 /// What one CustomResourceDefinition adds to the API.
@@ -38,7 +40,9 @@ extension ResourceDefinition {
         }
         let origin = DefinitionOrigin(
             precondition: .unchanged(key, since: document.modRevision),
-            isGoing: definition["metadata"]?["deletionTimestamp"]?.string != nil)
+            isGoing: definition["metadata"]?["deletionTimestamp"]?.string != nil,
+            mayHaveRules: ByteSearch(for: Array("\"x-kubernetes-validations\":".utf8))
+                .isFound(in: document.bytes))
         let versions = (definition["spec"]?.list("versions") ?? []).map { version in
             CustomVersion(
                 json: version, resource: resource.resource(version: version.text("name")),
@@ -184,7 +188,8 @@ private struct CustomVersion: Sendable {
     @Sendable func converted(_ document: JSON) -> JSON {
         var document = document.retyped(as: resource)
         schema.normalize(&document, keepsZeros: false)
-        schema.applyDefaults(&document)
+        // An object that newer defaults would make too large must still be read, to be repaired.
+        _ = schema.complete(&document)
         return document
     }
 }

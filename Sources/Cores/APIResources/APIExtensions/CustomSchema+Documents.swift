@@ -1,6 +1,7 @@
 import APISchema
 import APITypes
 import JSON
+import Store
 import Synchronization
 
 /// The schema of a version's documents, with its rules. It is read when the first of them comes,
@@ -40,9 +41,7 @@ final class CustomDocumentSchema: DocumentSchema {
         root.normalize(&document, keepsZeros: keepsZeros)
     }
 
-    func applyDefaults(_ document: inout JSON) {
-        if let completed = root.completed(document) { document = completed }
-    }
+    func complete(_ document: inout JSON) -> Bool { root.complete(&document) }
 
     func undeclaredFields(in document: JSON) -> [String] { root.undeclaredFields(in: document) }
 
@@ -106,9 +105,20 @@ extension CustomSchema {
         }
     }
 
+    /// Fills in defaults. False, and the value stays as it is, when they alone would be more than
+    /// the Store takes.
+    func complete(_ value: inout JSON) -> Bool {
+        var room: Int = StoreLimits().documentBytesMax
+        let completed: JSON? = completed(value, &room)
+        guard room >= 0 else { return false }
+        if let completed { value = completed }
+        return true
+    }
+
     /// The value with what it leaves out, or nil when nothing is missing. Null counts as left out
     /// where it is no value.
-    func completed(_ value: JSON) -> JSON? {
+    private func completed(_ value: JSON, _ room: inout Int) -> JSON? {
+        guard room >= 0 else { return nil }
         switch value {
         case .object(let members):
             var changes: [(name: String, value: JSON?)] = []
@@ -116,17 +126,20 @@ extension CustomSchema {
                 guard !isHeader(name), let schema = schema(of: name) else { return true }
                 if member.isNull {
                     if !schema.isNullable { changes.append((name, JSON?.none)) }
-                } else if let change = schema.completed(member) {
+                } else if let change = schema.completed(member, &room) {
                     changes.append((name, change))
                 }
                 return true
             }
-            for (name, value) in defaults {
-                if let place = changes.firstIndex(where: { $0.name == name && $0.value == nil }) {
-                    changes[place].value = value
-                } else if members[name] == nil {
-                    changes.append((name, value))
-                }
+            for (name, given) in defaults {
+                let place: Int? =
+                    members[name]?.isNull == true ? changes.firstIndex { $0.name == name } : nil
+                guard place != nil || members[name] == nil else { continue }
+                room -= name.utf8.count + 4
+                given.take(from: &room)
+                // What a default leaves out may have defaults of its own.
+                let value: JSON = properties[name]?.completed(given, &room) ?? given
+                if let place { changes[place].value = value } else { changes.append((name, value)) }
             }
             guard !changes.isEmpty else { return nil }
             var result = members
@@ -136,7 +149,7 @@ extension CustomSchema {
             guard let items else { return nil }
             var result: [JSON]?
             for (index, element) in elements.enumerated() {
-                guard let change = items.completed(element) else { continue }
+                guard let change = items.completed(element, &room) else { continue }
                 var list = result ?? elements
                 result = nil  // So that the elements are held once and changed in place.
                 list[index] = change

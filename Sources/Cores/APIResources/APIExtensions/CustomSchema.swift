@@ -21,7 +21,7 @@ package final class CustomSchema: Sendable {
     /// Whether it is such an object inside a document.
     let isEmbedded: Bool
     package let properties: [String: CustomSchema]
-    /// The properties that have a default, with what that holds by itself, in their order.
+    /// The properties that have a default, in their order.
     let defaults: [(name: String, value: JSON)]
     private let `default`: JSON?
     /// What the members look like that are no ``properties``; nil where there may be none.
@@ -48,7 +48,7 @@ package final class CustomSchema: Sendable {
             let schema = CustomSchema(property)
             properties[name] = schema
             guard let value = schema.default else { continue }
-            defaults.append((name, schema.completed(value) ?? value))
+            defaults.append((name, value))
         }
         self.properties = properties
         self.defaults = defaults
@@ -93,5 +93,8 @@ extension CustomSchema: MergeSchema {
 
     package var patchStrategy: PatchStrategy { type == .array ? .replace : .merge }
 
-    package func keyDefault(_ name: String) -> JSON? { items?.properties[name]?.default }
+    /// Managed fields repeat the key of each item, so a long default does not count as one.
+    package func keyDefault(_ name: String) -> JSON? {
+        items?.properties[name]?.default.flatMap { $0.exceeds(bytes: 1_024) ? .none : .some($0) }
+    }
 }

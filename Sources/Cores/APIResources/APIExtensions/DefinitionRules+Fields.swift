@@ -80,7 +80,10 @@ extension DefinitionRules {
             return v.invalid(value, "must not have unknown fields")
         }
         let place = v.field
-        let completed: JSON = schema.completed(value) ?? value
+        var completed: JSON = value
+        guard schema.complete(&completed) else {
+            return v.invalid(value, "is too large for an object, with the defaults inside it")
+        }
         v.append(
             SchemaValidator.faults(ofDefault: completed, by: schema).map { fault in
                 var fault = fault

@@ -8,7 +8,8 @@ package protocol DocumentSchema: Sendable {
     func check(_ document: JSON, duplicates: [String]) -> SchemaReport
     /// Leaves only what is declared, in the form in which the Store keeps it.
     func normalize(_ document: inout JSON, keepsZeros: Bool)
-    func applyDefaults(_ document: inout JSON)
+    /// Fills in defaults. False, and nothing changes, when they would make the document too large.
+    func complete(_ document: inout JSON) -> Bool
     /// Fields that nobody declares, as server-side apply names them.
     func undeclaredFields(in document: JSON) -> [String]
     /// How lists and maps merge.
@@ -29,6 +30,12 @@ extension DocumentSchema {
 }
 
 extension ObjectSchema: DocumentSchema {
+    /// Declared defaults are short, and a request's list items are limited.
+    package func complete(_ document: inout JSON) -> Bool {
+        applyDefaults(&document)
+        return true
+    }
+
     package func undeclaredFields(in document: JSON) -> [String] {
         Schema.object(self).undeclaredFields(in: document)
     }

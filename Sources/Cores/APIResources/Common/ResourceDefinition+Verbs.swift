@@ -125,9 +125,13 @@ extension ResourceDefinition {
     }
 
     /// Fills in what the client left out. Applying it twice changes nothing.
-    package func applyDefaults(_ document: inout JSON) {
-        documentSchema.applyDefaults(&document)
+    ///
+    /// - Returns: false, and nothing changes, when the defaults would make it too large to store.
+    @discardableResult
+    package func applyDefaults(_ document: inout JSON) -> Bool {
+        guard documentSchema.complete(&document) else { return false }
         strategy.defaults(&document)
+        return true
     }
 
     /// Makes a new document as the server wants it: first generation, status reset where it is

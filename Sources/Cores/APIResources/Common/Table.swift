@@ -54,7 +54,7 @@ extension ResourceDefinition {
         ]
         table["columnDefinitions"] = withColumns ? .array(columns.map(\.json)) : .null
         table["rows"] = .array(
-            inRowOrder(documents).map { document in
+            inRowOrder(documents) { $0 }.map { document in
                 var row: JSON = ["cells": .array(cells(document, now: now))]
                 let conditions = strategy.rowConditions(document)
                 if !conditions.isEmpty { row["conditions"] = .array(conditions) }
@@ -68,10 +68,13 @@ extension ResourceDefinition {
         return table
     }
 
-    private func inRowOrder(_ documents: [JSON]) -> [JSON] {
-        guard let number = strategy.rowNumber else { return documents }
-        return documents.map { (number: number($0), name: $0.name.string ?? "", document: $0) }
-            .sorted { ($0.number, $0.name) < ($1.number, $1.name) }.map(\.document)
+    /// Items in the order of their rows. Most kinds keep that of their keys, and nothing is read.
+    package func inRowOrder<Item>(_ items: [Item], _ read: (Item) -> JSON) -> [Item] {
+        guard let number = strategy.rowNumber else { return items }
+        return items.map { item in
+            let document: JSON = read(item)
+            return (number: number(document), name: document.name.string ?? "", item: item)
+        }.sorted { ($0.number, $0.name) < ($1.number, $1.name) }.map(\.item)
     }
 
     /// The document's `PartialObjectMetadata`.

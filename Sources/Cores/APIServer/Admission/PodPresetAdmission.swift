@@ -6,7 +6,10 @@ import Store
 
 extension AdmissionPlugin {
     static let podPreset = AdmissionPlugin(
-        resources: [.pods], onCreate: { $1.applyPodPresets(&$0.document, $0.target, &$0.writes) })
+        resources: [.pods],
+        onCreate: { write, evaluation throws(StatusError) in
+            try evaluation.applyPodPresets(&write.document, write.target, &write.writes)
+        })
 }
 
 /// PodPreset (`settings.k8s.io/v1alpha1`): a new Pod gets the variables and volumes of every
@@ -17,7 +20,7 @@ extension Evaluation {
 
     func applyPodPresets(
         _ document: inout JSON, _ target: ResourceTarget, _ writes: inout Writes
-    ) {
+    ) throws(StatusError) {
         let resource = Resource.podPresets
         let range = KeyRange.namespace(
             group: resource.group, resource: resource.plural, namespace: target.namespace)
@@ -39,6 +42,9 @@ extension Evaluation {
             notes.append((key.name, stored.modRevision.description))
         }
         guard !notes.isEmpty else { return }
+        guard !merge.conflicts.isEmpty
+            || !merge.spec.exceeds(bytes: configuration.limits.documentBytesMax)
+        else { throw .grown(by: "the namespace's PodPresets") }
         guard merge.conflicts.isEmpty else {
             record(merge.conflicts, of: document, &writes)
             return

@@ -120,9 +120,9 @@ package struct AuditTrail: Sendable {
     }
 
     private func document(of response: APIResponse) -> JSON? {
-        guard !response.body.isEmpty, response.contentType.hasBytePrefix("application/json") else {
-            return nil
-        }
+        // A long list is never in memory as a whole, and so is not logged.
+        guard response.writtenBytes > 0, response.contentType.hasBytePrefix("application/json")
+        else { return nil }
         return try? JSON(parsing: response.body)
     }
 

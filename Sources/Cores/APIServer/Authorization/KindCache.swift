@@ -1,3 +1,4 @@
+import APIResources
 import JSON
 import Objects
 import Store

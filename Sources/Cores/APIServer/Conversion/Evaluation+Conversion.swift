@@ -67,6 +67,7 @@ extension Evaluation {
     ) throws(StatusError) -> [Key: Document] {
         let definition = filter.definition
         guard definition.conversion?.webhook != nil else { return [:] }
+        try beginCostlyWork()
         var converted: [Key: Document] = [:]
         var failure: StatusError?
         var count = 0

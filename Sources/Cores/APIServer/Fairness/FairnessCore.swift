@@ -1,3 +1,4 @@
+import APIResources
 package import Base
 import JSON
 import Objects

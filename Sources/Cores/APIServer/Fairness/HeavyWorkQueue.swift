@@ -17,6 +17,15 @@ package enum HeavyWorkPolicy {
         case .none, .bootstrapToken, .invalid: []
         }
     }
+
+    /// Administrators often share one certificate, so each of their connections takes its own
+    /// turns. Another user would gain a share of the memory with each connection.
+    package static func client(of credential: Credential, on connection: Int) -> [UInt8] {
+        guard case .user(let user) = credential, user.isMaster else {
+            return client(of: credential)
+        }
+        return [0] + String(connection).utf8
+    }
 }
 
 /// Decides which slow jobs run, wait or are shed. Clients take turns.

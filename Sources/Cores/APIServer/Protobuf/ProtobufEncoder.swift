@@ -21,6 +21,12 @@ struct ProtobufEncoder {
         writer.writeBytes(bytes)
     }
 
+    /// Begins a field whose bytes the caller appends to the message.
+    mutating func begin(_ number: UInt32, bytes count: Int) {
+        writer.writeVarint(UInt64(number) << 3 | 2)
+        writer.writeVarint(UInt64(count))
+    }
+
     mutating func write(_ number: UInt32, text: String) {
         writer.writeVarint(UInt64(number) << 3 | 2)
         writer.writeString(text)

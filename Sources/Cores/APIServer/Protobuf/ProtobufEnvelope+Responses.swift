@@ -14,14 +14,33 @@ extension ProtobufEnvelope {
         let apiVersion: String = document.text("apiVersion")
         let kind: String = document.text("kind")
         guard let message = message(of: document, apiVersion, kind) else { return nil }
-        return magic
+        return head(apiVersion, kind, messageBytes: message.count) + message
+    }
+
+    /// The body of a list up to its items.
+    ///
+    /// - Parameter list: has no items.
+    static func head(ofList list: JSON, itemBytes: Int) -> [UInt8] {
+        let (apiVersion, kind): (String, String) = (list.text("apiVersion"), list.text("kind"))
+        let metadata: [UInt8] = message(of: list, apiVersion, kind) ?? []
+        return head(apiVersion, kind, messageBytes: metadata.count + itemBytes) + metadata
+    }
+
+    private static func head(_ apiVersion: String, _ kind: String, messageBytes: Int) -> [UInt8] {
+        magic
             + ProtobufEncoder.message { envelope in
                 envelope.write(1) { type in
                     type.write(1, text: apiVersion)
                     type.write(2, text: kind)
                 }
-                envelope.write(2, bytes: message)
+                envelope.begin(2, bytes: messageBytes)
             }
+    }
+
+    static func items(ofList list: JSON) -> [UInt8] {
+        var items: JSON = list
+        items["metadata"] = .none
+        return message(of: items, list.text("apiVersion"), list.text("kind")) ?? []
     }
 
     /// A `metav1.WatchEvent` behind its length in four bytes. Only its object has an envelope.
@@ -45,8 +64,8 @@ extension ProtobufEnvelope {
         // This one list has its two fields the other way round.
         let isSwapped: Bool = apiVersion == "meta.k8s.io/v1beta1"
         return ProtobufEncoder.message { list in
-            list.write(isSwapped ? 2 : 1) {
-                $0.writeFields(of: document["metadata"] ?? [:], MetaV1.listMeta)
+            if let metadata = document["metadata"] {
+                list.write(isSwapped ? 2 : 1) { $0.writeFields(of: metadata, MetaV1.listMeta) }
             }
             for item in document["items"]?.array ?? [] {
                 list.write(isSwapped ? 1 : 2) { $0.writeFields(of: item, type) }

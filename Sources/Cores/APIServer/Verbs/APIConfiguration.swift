@@ -78,8 +78,8 @@ package struct APILimits: Sendable, Equatable {
     /// The shortest time after which a watch without `timeoutSeconds` ends; the longest is twice
     /// as long.
     package var watchSecondsMin: Int64 = 1_800
-    /// How many changes, and how many bytes of them, wait for a webhook that converts what a watch
-    /// shows; beyond it the client gets 410 and lists again.
+    /// How many changes, and how many bytes of them, wait for a watch's replay or its conversion
+    /// webhook; beyond it the client gets 410 and lists again.
     package var watchBacklogMax = 4_096
     package var watchBacklogBytesMax = 16 * 1_024 * 1_024
     /// How long the pages of a list show one state; Kubernetes compacts etcd so often.

@@ -37,8 +37,8 @@ extension APICore {
             || path.hasBytePrefix("/metrics/slis")
     }
 
-    /// Whether a request looks at so many objects that others must not wait for it: a list, or a
-    /// watch that begins with all objects. One that may have to ask a webhook is none.
+    /// Whether a request is a list of so many objects that it must wait for its turn. One that may
+    /// have to ask a webhook keeps its seat instead.
     package func isScan(
         _ request: APIRequest, of snapshot: Snapshot, screening: Screening? = nil
     ) -> Bool {
@@ -51,8 +51,7 @@ extension APICore {
             filter.onlyKey == nil,
             snapshot.count(filter.range) >= configuration.limits.scanObjectsMin
         else { return false }
-        guard request.isWatch(of: target, query) else { return true }
-        return (try? WatchOptions(query, configuration))?.sendsInitialEvents ?? false
+        return !request.isWatch(of: target, query)
     }
 
     /// The flow of a request; nil when no schema chooses it.

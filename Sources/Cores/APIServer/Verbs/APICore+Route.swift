@@ -33,6 +33,7 @@ extension APICore {
             let authorizer = evaluation.authorizer
             try authorizer.check(authorizer.action(of: request, target, query, by: user), by: user)
         }
+        if evaluation.isCostly(request, target) { try evaluation.beginCostlyWork() }
         switch target {
         case .resource(let target):
             return try resourceVerb(request, target, query, &evaluation)

@@ -46,8 +46,8 @@ package struct APICore: Sendable {
     var openAPI: OpenAPIDocuments { served.openAPI }
     var aggregatedDiscovery: AggregatedDiscovery { served.aggregatedDiscovery }
 
-    /// Brings what is kept of a Store up to date, so that ``evaluate(_:snapshot:at:with:)`` judges
-    /// by the roles and the resources of that state.
+    /// Brings what is kept of a Store up to date, so that evaluations judge by the roles and the
+    /// resources of that state.
     package mutating func refresh(from snapshot: Snapshot) {
         refresh(from: snapshot, needsRoles: true)
     }
@@ -118,36 +118,60 @@ package struct APICore: Sendable {
         }
     }
 
-    /// Evaluates a request. The random state moves on, so a second try draws other names, unless
-    /// webhooks have answered about the first.
+    /// Evaluates a request, however long that takes.
     package mutating func handle(
         _ request: APIRequest, snapshot: Snapshot, at wall: WallTime,
         after answers: WebhookAnswers? = nil
+    ) -> APIOutcome {
+        var pace: Pace = .unhurried
+        return handle(request, snapshot: snapshot, at: wall, after: answers, pace: &pace)
+    }
+
+    /// Evaluates a request. The random state moves on, so a second try draws other names, unless
+    /// webhooks have answered about the first.
+    ///
+    /// - Parameter deletedThrough: ``Commit/deletedThrough`` of the request's last transaction.
+    package mutating func handle(
+        _ request: APIRequest, snapshot: Snapshot, at wall: WallTime,
+        after answers: WebhookAnswers?, deletedThrough: Key? = nil, pace: inout Pace
     ) -> APIOutcome {
         refresh(from: snapshot, needsRoles: request.needsRoles)
         guard mayAsk else {
             var random = random
             defer { self.random = random }
-            return evaluate(request, snapshot: snapshot, at: wall, with: &random)
+            return evaluate(
+                request, snapshot: snapshot, at: wall, with: &random,
+                deletedThrough: deletedThrough, pace: &pace)
         }
         let answers = answers ?? WebhookAnswers(seed: random.next(), at: wall)
         var random = answers.random
         return evaluate(
-            request, snapshot: snapshot, at: answers.wall, with: &random, after: answers)
+            request, snapshot: snapshot, at: answers.wall, with: &random, after: answers,
+            deletedThrough: deletedThrough, pace: &pace)
+    }
+
+    /// A copy for another thread, which draws other names.
+    package mutating func fork(at snapshot: Snapshot) -> APICore {
+        refresh(from: snapshot)
+        let seed: UInt64 = random.next()
+        var fork: APICore = self
+        fork.random = Random(seed: seed)
+        return fork
     }
 
     /// Evaluates a request by the policies that were read last: a pure function, which any thread
     /// may call.
     package func evaluate(
         _ request: APIRequest, snapshot: Snapshot, at wall: WallTime, with random: inout Random,
-        after answers: WebhookAnswers? = nil, screening: Screening? = nil
+        after answers: WebhookAnswers? = nil, screening: Screening? = nil,
+        deletedThrough: Key? = nil, pace: inout Pace
     ) -> APIOutcome {
         var evaluation = evaluation(of: request, snapshot: snapshot, at: wall, with: random)
-        defer { random = evaluation.random }
+        (evaluation.pace, evaluation.deletedThrough) = (pace, deletedThrough)
+        defer { (random, pace) = (evaluation.random, evaluation.pace) }
         if !webhooks.isEmpty { evaluation.webhooks = webhooks.all }
         if mayAsk {
             evaluation.inquiry = WebhookInquiry(answers ?? WebhookAnswers(seed: 0, at: wall))
-            if answers == nil { evaluation.policySteps = PolicyProgress.stepsOffLoop }
         }
         var outcome: APIOutcome
         do throws(StatusError) {
@@ -191,20 +215,35 @@ package struct APICore: Sendable {
         return try? identify(credential, evaluation)
     }
 
+    /// Evaluates a write of a part of podmesh itself, however long that takes.
+    package mutating func handle(
+        _ write: ObjectWrite, by user: UserInfo, appearingAs apparent: UserInfo? = nil,
+        worker: WorkerProfile? = nil, exhaustedQuotas: Set<WorkerQuota> = [], snapshot: Snapshot,
+        at wall: WallTime, after answers: WebhookAnswers? = nil
+    ) -> WriteOutcome {
+        var pace: Pace = .unhurried
+        return handle(
+            write, by: user, appearingAs: apparent, worker: worker,
+            exhaustedQuotas: exhaustedQuotas, snapshot: snapshot, at: wall, after: answers,
+            pace: &pace)
+    }
+
     /// Evaluates a write of a part of podmesh itself.
     ///
     /// - Parameters:
     ///   - apparent: whom policies and webhooks see instead of the user.
     ///   - worker: what the cluster has fixed of the user, if that is a worker's kubelet.
     package mutating func handle(
-        _ write: ObjectWrite, by user: UserInfo, appearingAs apparent: UserInfo? = nil,
-        worker: WorkerProfile? = nil, exhaustedQuotas: Set<WorkerQuota> = [], snapshot: Snapshot,
-        at wall: WallTime, after answers: WebhookAnswers? = nil
+        _ write: ObjectWrite, by user: UserInfo, appearingAs apparent: UserInfo?,
+        worker: WorkerProfile?, exhaustedQuotas: Set<WorkerQuota>, snapshot: Snapshot,
+        at wall: WallTime, after answers: WebhookAnswers?, pace: inout Pace
     ) -> WriteOutcome {
         refresh(from: snapshot, needsRoles: false)
         var evaluation = Evaluation(
             registry: registry, configuration: configuration, snapshot: snapshot,
             wall: answers?.wall ?? wall, random: random)
+        evaluation.pace = pace
+        defer { pace = evaluation.pace }
         evaluation.user = user
         evaluation.apparentUser = apparent
         evaluation.worker = worker.map {

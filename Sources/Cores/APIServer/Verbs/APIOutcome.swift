@@ -101,7 +101,9 @@ package struct Commit: Sendable {
     /// Whether the request is only done in part (a deletecollection of very many objects): after
     /// the commit the daemon evaluates it again and does not answer yet. In the end it answers with
     /// the response of the first part, which tells of all.
-    package var mustRepeat = false
+    package var mustRepeat: Bool { deletedThrough != nil }
+    /// The key behind which the next part begins.
+    package var deletedThrough: Key?
 
     package init(
         preconditions: [Precondition], operations: [Operation], response: PendingResponse

@@ -116,7 +116,9 @@ package struct APIResponse: Sendable, Equatable {
     /// `application/yaml` stands over a body of JSON, of which ``sentBody`` makes YAML.
     package var contentType: String
     package var headers: [Header]
-    package var body: [UInt8]
+    private var text: [UInt8]
+    /// Stands in place of the text; ``ListPieces`` writes it.
+    var longList: LongList?
     /// What the audit log is to hold besides the answer.
     var auditAnnotations: [AuditAnnotation] = []
 
@@ -127,8 +129,17 @@ package struct APIResponse: Sendable, Equatable {
         self.code = code
         self.contentType = contentType
         self.headers = headers
-        self.body = body
+        text = body
     }
+
+    /// This writes a long list at once, which a server must leave to ``ListPieces``.
+    package var body: [UInt8] {
+        get { longList.map { $0.bytes(of: $0.list.piece(from: 0, bytesMin: .max)) } ?? text }
+        set { (text, longList) = (newValue, nil) }
+    }
+
+    /// The length of the body; zero for a long list, which is not written yet.
+    package var writtenBytes: Int { text.count }
 
     /// The body as the client gets it.
     package var sentBody: [UInt8] {

@@ -35,6 +35,7 @@ extension Evaluation {
     ) throws(StatusError) -> Planned {
         decodingWarnings = warnings
         try checkMayBeMade(target)
+        if target.definition.origin?.mayHaveRules == true { try beginCostlyWork() }
         var document = document
         try placeInNamespace(&document, target)
         let version = UInt64(document["metadata"]?.text("resourceVersion") ?? "") ?? 0
@@ -52,7 +53,7 @@ extension Evaluation {
         let existing = snapshot[target.key]
         if let existing, !options.isOfClient { throw alreadyExists(existing, target) }
         try admit(\.beforeCreate, &document, replacing: nil, target, &writes)
-        target.definition.applyDefaults(&document)
+        guard target.definition.applyDefaults(&document) else { throw .grownByDefaults }
         let tolerated: [FieldError] = restoredErrors(of: document, target)
         let isOwned = try askMutators(&document, target, isApplied: isApplied)
         // What the server adds from here on belongs to nobody.

@@ -30,7 +30,10 @@ struct Evaluation: Sendable {
     /// The admission policies in force.
     var admissionPolicies: Admitters<AdmissionPolicy> = Admitters()
     /// The steps that policies may still take before the evaluation pauses.
-    var policySteps: Int = PolicyProgress.stepsOnLoop
+    var policySteps: Int = PolicyProgress.stepsPerTurn
+    var pace: Pace = .unhurried
+    /// The last key that the earlier transactions of a collection's deletion have dealt with.
+    var deletedThrough: Key?
     /// Nil while no webhook judges writes.
     var webhooks: Admitters<Webhook>?
     /// Whom it asks; nil while there is nobody who could be.

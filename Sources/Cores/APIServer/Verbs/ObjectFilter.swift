@@ -88,7 +88,24 @@ struct ObjectFilter: Sendable {
         return definition.key(namespace: namespace, name: name)
     }
 
+    /// The same of a document as it is stored, which is converted only if a selector reads it.
+    ///
+    /// - Parameter converted: what a webhook has made of it.
+    func matches(_ key: Key, stored: Document, converted: Document?) -> Bool {
+        matches(key, converted ?? (readsDocuments ? definition.served(stored) : stored))
+    }
+
+    /// About how many bytes are parsed to judge a stored document.
+    func cost(of document: Document) -> Int {
+        guard readsDocuments else { return 0 }
+        return needsDocument || definition.conversion != nil ? document.bytes.count : 256
+    }
+
     func matches(_ key: Key, _ document: Document) -> Bool {
+        matches(key, document) { document.json }
+    }
+
+    func matches(_ key: Key, _ document: Document, parsed: () -> JSON) -> Bool {
         guard mayMatch(key) else { return false }
         if mention?.isFound(in: document.bytes) == false { return false }
         if !labels.isEmpty {
@@ -96,7 +113,7 @@ struct ObjectFilter: Sendable {
             guard labels.matches({ found[$0]?.string }) else { return false }
         }
         guard !fields.isEmpty else { return true }
-        let json: JSON = needsDocument ? document.json : .null
+        let json: JSON = needsDocument ? parsed() : .null
         return fields.requirements.allSatisfy {
             definition.selectableValue($0.field, key, json).isExactly($0.value) == $0.isEqual
         }

@@ -204,7 +204,8 @@ extension Evaluation {
             do {
                 return try patch.apply(to: document)
             } catch {
-                throw PatchBody.rejected
+                let isTooLarge: Bool = error.message.hasBytePrefix("Unable to copy")
+                throw isTooLarge ? .grown(by: "the patch's copy operations") : PatchBody.rejected
             }
         case .merge(let changes):
             guard changes.object != nil else {

@@ -33,10 +33,8 @@ package struct PendingResponse: Sendable {
 
     /// The answer, once the transaction is committed in that revision.
     package func finish(at revision: Revision) -> APIResponse {
-        var response = APIResponse(
-            code: code, contentType: format.contentType,
-            headers: APIResponse.warningHeaders(warnings),
-            body: stored(in: revision) ?? written(at: revision))
+        var response: APIResponse = unadorned(at: revision)
+        response.headers = APIResponse.warningHeaders(warnings)
         response.auditAnnotations = auditAnnotations
         return response
     }
@@ -49,11 +47,14 @@ package struct PendingResponse: Sendable {
         return bytes
     }
 
-    private func written(at revision: Revision) -> [UInt8] {
+    private func unadorned(at revision: Revision) -> APIResponse {
+        if let bytes = stored(in: revision) {
+            return APIResponse(code: code, contentType: format.contentType, body: bytes)
+        }
         let json: JSON
         switch body {
         case .list(let list):
-            return list.bytes(in: format, now: wall)
+            return list.response(in: format, now: wall)
         case .plain(let document):
             json = document
         case .unversioned(let document, let definition):
@@ -65,7 +66,8 @@ package struct PendingResponse: Sendable {
             json = format.rendered(
                 document.withResourceVersion(revision), definition, now: wall)
         }
-        return format.bytes(of: json)
+        return APIResponse(
+            code: code, contentType: format.contentType, body: format.bytes(of: json))
     }
 
     /// What was stored as that text, which spares reading it; nil when it is not known.

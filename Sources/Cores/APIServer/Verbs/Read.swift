@@ -53,12 +53,12 @@ extension Evaluation {
         let isRenewed = target.definition.strategy.isRenewedOnRead
         var page = Page(filter, options, contacts: isRenewed ? contacts : nil)
         page.converted = try converted(filter, after: page.start, limit: options.limit ?? .max)
-        page.fill(from: snapshot)
+        page.fill(from: snapshot, costMax: pace == .hurried ? ListPieces.bytesMin : .max)
+        if page.isTooCostly { try beginCostlyWork() }
         let metadata = page.metadata(snapshot.revision, begun: options.token?.begun ?? wall)
         let list = DocumentList(
             definition: filter.definition, metadata: metadata, documents: page.documents)
-        let body = list.bytes(in: format, now: wall)
-        return APIResponse(code: 200, contentType: format.contentType, body: body)
+        return list.response(in: format, now: wall)
     }
 }
 
@@ -71,6 +71,8 @@ private struct Page {
     /// What a webhook made of the documents that are kept in other versions.
     var converted: [Key: Document] = [:]
     private(set) var documents: [Document] = []
+    /// Whether the selector has parsed more than it may, so that the page is incomplete.
+    private(set) var isTooCostly: Bool = false
     private var next: Key?
     private var remaining: Int?
 
@@ -85,11 +87,7 @@ private struct Page {
         options.token.map { filter.definition.key(namespace: $0.namespace, name: $0.name) }
     }
 
-    private func served(_ document: Document, _ key: Key) -> Document {
-        converted[key] ?? filter.definition.served(document)
-    }
-
-    mutating func fill(from snapshot: Snapshot) {
+    mutating func fill(from snapshot: Snapshot, costMax: Int) {
         let definition = filter.definition
         guard definition.constants.isEmpty else {
             for (key, document) in definition.constantSnapshot(at: snapshot.revision)
@@ -97,16 +95,23 @@ private struct Page {
             return
         }
         if let key = filter.onlyKey {
-            guard let document = snapshot[key].map({ served($0, key) }) else { return }
-            if filter.matches(key, document) { documents.append(renewed(document, key)) }
+            guard let stored = snapshot[key] else { return }
+            if filter.matches(key, stored: stored, converted: converted[key]) {
+                documents.append(renewed(stored, key))
+            }
             return
         }
         let limit = options.limit ?? .max
         var last: Key?
         var hasMore = false
+        var cost: Int = 0
         filter.forEachCandidate(in: snapshot, after: start) { key, document in
-            let document = served(document, key)
-            guard filter.matches(key, document) else { return true }
+            cost += filter.cost(of: document)
+            isTooCostly = cost > costMax
+            guard !isTooCostly else { return false }
+            guard filter.matches(key, stored: document, converted: converted[key]) else {
+                return true
+            }
             guard documents.count < limit else {
                 hasMore = true
                 return false
@@ -122,7 +127,7 @@ private struct Page {
     }
 
     private func renewed(_ document: Document, _ key: Key) -> Document {
-        contacts?.renewed(document, key: key) ?? document
+        converted[key] ?? contacts?.renewed(document, key: key) ?? document
     }
 
     func metadata(_ revision: Revision, begun: WallTime) -> JSON {

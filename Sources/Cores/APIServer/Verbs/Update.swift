@@ -50,15 +50,17 @@ extension Evaluation {
     ) throws(StatusError) -> Planned {
         var (document, old) = (document, old)
         let definition = target.definition
+        if definition.origin?.mayHaveRules == true { try beginCostlyWork() }
         // A default that is younger than the stored object is no change.
-        definition.applyDefaults(&old)
+        let hadRoom: Bool = definition.applyDefaults(&old)
         decodingWarnings = warnings
         try placeInNamespace(&document, target)
         try checkVersion(of: document, current, target)
         try checkUID(of: document, old, target)
         keepSystemMetadata(&document, old, target)
         completeValues(&document, replacing: old, target)
-        definition.applyDefaults(&document)
+        // An object that had no room for its defaults before must still lose its finalizers.
+        guard definition.applyDefaults(&document) || !hadRoom else { throw .grownByDefaults }
         var writes = Writes(basedOn: definition)
         if target.subresource == nil {
             try admit(\.beforeUpdate, &document, replacing: old, target, &writes)

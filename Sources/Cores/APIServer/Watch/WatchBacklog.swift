@@ -92,8 +92,7 @@ package struct WatchBacklog: Sendable {
                 guard let (previous, current) = try stream.shown(change, &evaluation) else {
                     return ask(stream, &evaluation)
                 }
-                var shared = SharedEvents(change)
-                bytes += stream.event(previous, current, &shared) ?? []
+                bytes += stream.event(previous, current, of: change) ?? []
             }
             next += 1
         }

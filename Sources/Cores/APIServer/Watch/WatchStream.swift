@@ -25,6 +25,8 @@ package struct WatchStream: Sendable {
     /// After so many seconds the daemon ends the answer.
     package let timeoutSeconds: Int64
     private var hasSentColumns = false
+    /// The last key that the initial events have passed, while more are to come.
+    private(set) var initialPosition: Key?
 
     init(
         filter: ObjectFilter, format: ResponseFormat, options: WatchOptions, start: Revision,
@@ -50,32 +52,35 @@ package struct WatchStream: Sendable {
         format.isProtobuf ? ProtobufEnvelope.streamMediaType : format.contentType
     }
 
-    /// Whether the client names a revision that it has seen, and is not shown all objects first.
-    package var goesOn: Bool { !sendsInitialEvents }
-
     /// The kind and plural of what is watched, for metrics and logs.
     package var resource: Resource { filter.definition.resource }
 
     /// What the client gets before any change: every object that matches, as ADDED, where it asked
     /// for that. `snapshot` must be the one of ``start``.
-    package mutating func initialEvents(_ snapshot: Snapshot) -> [UInt8] {
+    ///
+    /// - Parameter bytesMin: after so many are parsed or written it stops, and goes on at the next
+    ///   call.
+    package mutating func initialEvents(_ snapshot: Snapshot, bytesMin: Int = .max) -> [UInt8] {
         guard sendsInitialEvents else { return [] }
         var output: [UInt8] = []
-        if let key = filter.onlyKey {
-            if let document = snapshot[key].map(filter.definition.served),
-                filter.matches(key, document)
-            {
+        var cost: Int = 0
+        let filter: ObjectFilter = filter
+        func visit(_ key: Key, _ stored: Document) -> Bool {
+            let document: Document = filter.definition.served(stored)
+            if filter.matches(key, document) {
                 append("ADDED", document, version: nil, to: &output)
             }
-        } else {
-            filter.forEachCandidate(in: snapshot) { key, document in
-                let document = filter.definition.served(document)
-                if filter.matches(key, document) {
-                    append("ADDED", document, version: nil, to: &output)
-                }
-                return true
-            }
+            cost += max(filter.cost(of: document), sendsStoredText ? 0 : document.bytes.count)
+            if cost + output.count > bytesMin { initialPosition = key }
+            return initialPosition == nil
         }
+        let start: Key? = exchange(&initialPosition, with: nil)
+        if let key = filter.onlyKey {
+            if start == nil, let document = snapshot[key] { _ = visit(key, document) }
+        } else {
+            filter.forEachCandidate(in: snapshot, after: start, visit)
+        }
+        guard initialPosition == nil else { return output }
         if marksInitialEventsEnd { output += initialEventsEnd(snapshot.revision) }
         return output
     }
@@ -100,45 +105,43 @@ package struct WatchStream: Sendable {
     package mutating func event(_ shared: inout SharedEvents) -> [UInt8]? {
         let change = shared.change
         guard range.contains(change.key) else { return nil }
-        let definition = filter.definition
-        return event(
-            change.previous.map(definition.served), change.document.map(definition.served),
-            &shared)
+        let place: Int = shared.place(of: filter.definition)
+        return event(&shared.versions[place], of: change)
     }
 
     /// - Parameters:
     ///   - previous: what there was before the change, as the watch shows it.
     ///   - current: what there is after it.
     mutating func event(
-        _ previous: Document?, _ current: Document?, _ shared: inout SharedEvents
+        _ previous: Document?, _ current: Document?, of change: Change
     ) -> [UInt8]? {
-        let change = shared.change
-        let previous = previous.flatMap { filter.matches(change.key, $0) ? $0 : nil }
-        let current = current.flatMap { filter.matches(change.key, $0) ? $0 : nil }
-        switch (previous, current) {
-        case (nil, let current?):
-            return make(\.added, "ADDED", current, version: nil, in: &shared)
-        case (_?, let current?):
-            return make(\.modified, "MODIFIED", current, version: nil, in: &shared)
-        case (let previous?, nil):
-            return make(\.deleted, "DELETED", previous, version: change.revision, in: &shared)
-        case (nil, nil):
-            return nil
-        }
+        var version: SharedEvents.Version = SharedEvents.Version(
+            definition: filter.definition, previous: previous.map { ShownDocument($0) },
+            current: current.map { ShownDocument($0) })
+        return event(&version, of: change)
     }
 
-    /// Tables tell ages and send their columns once, so they are each client's own.
-    private mutating func make(
-        _ path: WritableKeyPath<SharedEvents, [UInt8]?>, _ type: StaticString,
-        _ document: Document, version: Revision?, in shared: inout SharedEvents
-    ) -> [UInt8] {
-        // What is shared is in the version that is stored.
-        let isShared = sendsStoredText && filter.definition.conversion == nil
-        if isShared, let made = shared[keyPath: path] { return made }
+    private mutating func event(
+        _ version: inout SharedEvents.Version, of change: Change
+    ) -> [UInt8]? {
+        let didMatch: Bool = version.previous?.matches(filter, change.key) ?? false
+        let doesMatch: Bool = version.current?.matches(filter, change.key) ?? false
+        guard didMatch || doesMatch,
+            let document = (doesMatch ? version.current : version.previous)?.document
+        else { return nil }
+        let form: SharedEvents.Form = SharedEvents.Form(
+            didMatch: didMatch, doesMatch: doesMatch, format: format,
+            hasSentColumns: hasSentColumns && !sendsStoredText)
+        if let made = version.events.first(where: { $0.form == form }) {
+            hasSentColumns = true
+            return made.bytes
+        }
         var output: [UInt8] = []
-        let shown = shared.change.document == nil ? ended(document) : document
-        append(type, shown, version: version, to: &output)
-        if isShared { shared[keyPath: path] = output }
+        append(
+            !doesMatch ? "DELETED" : didMatch ? "MODIFIED" : "ADDED",
+            change.document == nil ? ended(document) : document,
+            version: doesMatch ? nil : change.revision, to: &output)
+        version.events.append((form, output))
         return output
     }
 
@@ -224,16 +227,6 @@ package struct WatchStream: Sendable {
         ]
         format.writeEvent("BOOKMARK", rendered(object, revision), into: &output)
     }
-}
-
-/// One change, and its events in the form of documents as far as a watch needed them already.
-package struct SharedEvents: Sendable {
-    package let change: Change
-    fileprivate var added: [UInt8]?
-    fileprivate var modified: [UInt8]?
-    fileprivate var deleted: [UInt8]?
-
-    package init(_ change: Change) { self.change = change }
 }
 
 extension Evaluation {

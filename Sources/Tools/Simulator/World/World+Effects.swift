@@ -97,15 +97,15 @@ extension World {
 
     /// It takes long enough for writes to come between.
     private func run(_ scan: Scan, _ ticket: Ticket, on machine: VirtualMachine) {
-        var watch: ScannedWatch?
+        var result: ScanResult?
         switch scan.evaluate() {
         case .response(let response):
             trace.bytes(response.body)
             answer(ticket, .response(response))
-        case .watch(let scanned): watch = scanned
+        case .result(let scanned): result = scanned
         }
         queue.add(
-            .input(machine: machine.number, life: machine.life, .scanned(ticket, watch)),
+            .input(machine: machine.number, life: machine.life, .scanned(ticket, result)),
             at: now + .milliseconds(20))
     }
 

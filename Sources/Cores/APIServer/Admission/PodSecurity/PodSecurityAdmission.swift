@@ -104,6 +104,7 @@ extension Evaluation {
             policy.enforce.minor != before.enforce.minor
                 || policy.enforce.level.rank > before.enforce.level.rank
         else { return }
+        try beginCostlyWork()
         admissionWarnings += violations(of: policy.enforce, in: target.name ?? "")
     }
 

@@ -117,7 +117,10 @@ extension Evaluation {
                 }
                 continue
             }
-            _ = request.take(try converted(changed, from: shownType, to: definition))
+            _ = try request.take(
+                converted(changed, from: shownType, to: definition),
+                from: "policy \(quotedText(policy.name))",
+                bytesMax: configuration.limits.bodyBytesMax)
             round.hasPatched = true
         }
         return true

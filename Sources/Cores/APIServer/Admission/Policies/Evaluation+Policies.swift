@@ -44,6 +44,7 @@ extension Evaluation {
         _ request: WebhookRequest, as version: ResourceDefinition, by policy: AdmissionPolicy,
         _ verdict: inout AdmissionVerdict
     ) throws(StatusError) {
+        try beginCostlyWork()
         var values: [String: ExpressionValue]?
         for use in uses(of: policy, for: request) {
             switch use {

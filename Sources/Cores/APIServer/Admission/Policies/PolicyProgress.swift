@@ -33,13 +33,11 @@ struct PolicyTask: Sendable {
 
 /// The results of costly expressions in earlier evaluations of a request.
 ///
-/// Each binding has its own budget, so all together may take seconds, and a daemon loop that is
-/// silent for one counts as failed. The evaluation therefore pauses, as it does for a webhook.
+/// Each binding has its own budget, so all together may take seconds, in which a scan thread serves
+/// nobody else. The evaluation therefore pauses, as it does for a webhook.
 struct PolicyProgress: Sendable {
-    /// The steps after which the loop pauses: about 50 ms.
-    static let stepsOnLoop: Int = 500_000
-    /// The steps after which an API thread leaves the request to the loop, which has its timeout.
-    static let stepsOffLoop: Int = 10_000_000
+    /// The steps after which the evaluation pauses: about 50 ms.
+    static let stepsPerTurn: Int = 500_000
     /// Cheaper work is repeated instead of kept, and so must not count towards a pause.
     static let stepsKeptMin: Int = 5_000
 
@@ -76,6 +74,7 @@ extension Evaluation {
         _ work: (inout AdmissionScope) throws(Fault) -> Value
     ) throws(StatusError) -> Result<Value, Fault> {
         if let known: Result<Value, Fault> = progress(of: task) { return known }
+        try beginCostlyWork()
         var used: AdmissionScope = scope
         let result: Result<Value, Fault>
         do throws(Fault) {

@@ -117,7 +117,9 @@ extension Evaluation {
         } catch {
             throw .internalFault(error.words)
         }
-        return request.take(changed)
+        return try request.take(
+            changed, from: "admission webhook \(quotedText(webhook.name))",
+            bytesMax: configuration.limits.bodyBytesMax)
     }
 
     /// Lets the policies and the validating webhooks judge a write as it will be stored.
@@ -161,7 +163,7 @@ extension Evaluation {
         _ step: (inout Evaluation) throws(StatusError) -> Result
     ) throws(StatusError) -> Result {
         let judges = (webhooks, admissionPolicies)
-        (webhooks, admissionPolicies) = (nil, AdmissionPolicyIndex())
+        (webhooks, admissionPolicies) = (nil, Admitters())
         defer { (webhooks, admissionPolicies) = judges }
         return try step(&self)
     }

@@ -53,7 +53,11 @@ struct WebhookRequest: Sendable {
 
     /// Takes the object as a webhook or a policy has left it, in the version that the target names.
     /// What the server wrote stays, and defaults are filled in. Returns whether anything changed.
-    mutating func take(_ changed: JSON) -> Bool {
+    ///
+    /// - Parameter bytesMax: stops mutators that each add to the object before the next one runs.
+    mutating func take(
+        _ changed: JSON, from mutator: @autoclosure () -> String, bytesMax: Int
+    ) throws(StatusError) -> Bool {
         let before = object
         var changed = changed
         for name in Self.metadataOfServer {
@@ -61,7 +65,9 @@ struct WebhookRequest: Sendable {
         }
         // The options of a connection have none.
         if before?["metadata"] == nil { changed["metadata"] = nil }
-        type.applyDefaults(&changed)
+        guard !changed.exceeds(bytes: bytesMax), type.applyDefaults(&changed) else {
+            throw .grown(by: mutator())
+        }
         object = changed
         return changed != before
     }

@@ -43,6 +43,8 @@ struct PendingTable: Sendable {
         indirect case committing(Proposal)
         /// Nothing was under way; it starts again at the deadline.
         case pausing
+        /// A scan thread evaluates it.
+        case scanning
         /// Webhooks are asked what they think of the write.
         case awaitingWebhooks
         /// A server evaluates it for this worker, or nobody can.
@@ -75,6 +77,14 @@ struct PendingTable: Sendable {
         }
     }
 
+    /// A deletion that takes several transactions.
+    private struct Deletion: Sendable {
+        /// Only the first part has seen all objects, so its response is the one to stay.
+        let response: PendingResponse
+        var proposedThrough: Key?
+        var committedThrough: Key?
+    }
+
     private(set) var entries: [Ticket: Entry] = [:]
     /// When each entry wants attention: a repetition, or its expiry.
     private var deadlines = TicketDeadlines()
@@ -82,8 +92,9 @@ struct PendingTable: Sendable {
     private var bySequence: [UInt64: Ticket] = [:]
     /// What webhooks have said of writes.
     private var answers: [Ticket: WebhookAnswers] = [:]
-    /// What clients are told in the end whose deletions take several transactions.
-    private var wholeResponses: [Ticket: PendingResponse] = [:]
+    private var deletions: [Ticket: Deletion] = [:]
+    /// The time of the last step in which the loop evaluated for clients, and how often it did.
+    private var stepWork: (instant: Instant, count: Int) = (.zero, 0)
     /// Numbers that wait for an index or a revision, in order of their arrival.
     private(set) var waitingReads: [Ticket] = []
     private(set) var nextSequence: UInt64 = 1
@@ -151,23 +162,37 @@ struct PendingTable: Sendable {
         answers.isEmpty ? nil : answers[number]
     }
 
-    /// Only the first part of a deletion has seen all objects, so its response is the one to stay.
-    mutating func notePart(_ response: PendingResponse, _ number: Ticket) {
-        if wholeResponses[number] == nil { wholeResponses[number] = response }
+    mutating func notePart(_ part: Commit, _ number: Ticket) {
+        deletions[number, default: Deletion(response: part.response)].proposedThrough =
+            part.deletedThrough
+    }
+
+    /// The next part begins behind this one, and has all its tries.
+    mutating func finishPart(_ number: Ticket) {
+        entries[number]?.evaluations = 0
+        let through: Key? = deletions[number]?.proposedThrough
+        deletions[number]?.committedThrough = through
     }
 
     func wholeResponse(for number: Ticket) -> PendingResponse? {
-        wholeResponses.isEmpty ? nil : wholeResponses[number]
+        deletions.isEmpty ? nil : deletions[number]?.response
     }
 
-    mutating func restartEvaluations(_ number: Ticket) { entries[number]?.evaluations = 0 }
+    func deletedThrough(for number: Ticket) -> Key? { deletions[number]?.committedThrough }
+
+    /// Counts a write or a replay that the loop is about to evaluate; false when this step has had
+    /// its share of them.
+    mutating func mayWork(at now: Instant, countMax: Int) -> Bool {
+        stepWork = (now, stepWork.instant == now ? stepWork.count + 1 : 1)
+        return stepWork.count <= countMax
+    }
 
     @discardableResult
     mutating func remove(_ number: Ticket) -> Entry? {
         guard let entry = entries.removeValue(forKey: number) else { return nil }
         bytes -= entry.weight
         if !answers.isEmpty { note(nil, number) }
-        if !wholeResponses.isEmpty { wholeResponses[number] = nil }
+        if !deletions.isEmpty { deletions[number] = nil }
         forget(number, entry.phase)
         deadlines.cancel(number)
         if case .client(let client, _) = entry.origin {
@@ -225,7 +250,7 @@ struct PendingTable: Sendable {
         switch phase {
         case .awaitingIndex, .awaitingRevision: waitingReads.append(number)
         case .committing(let proposal): bySequence[proposal.sequence] = number
-        case .awaitingReadIndex, .pausing, .awaitingWebhooks, .awaitingServer: break
+        case .awaitingReadIndex, .pausing, .scanning, .awaitingWebhooks, .awaitingServer: break
         }
     }
 
@@ -233,7 +258,7 @@ struct PendingTable: Sendable {
         switch phase {
         case .awaitingIndex, .awaitingRevision: waitingReads.removeAll { $0 == number }
         case .committing(let proposal): bySequence[proposal.sequence] = nil
-        case .awaitingReadIndex, .pausing, .awaitingWebhooks, .awaitingServer: break
+        case .awaitingReadIndex, .pausing, .scanning, .awaitingWebhooks, .awaitingServer: break
         }
     }
 }

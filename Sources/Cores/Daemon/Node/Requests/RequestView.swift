@@ -96,7 +96,7 @@ package final class RequestView: Sendable {
             // Health is that of the loop, and so is when a machine was heard of.
             !APICore.isAboutHealth(request), !MachineContacts.matter(to: request)
         else { return .undecided }
-        // An administrator's scan would not wait for its turn anyway.
+        // An administrator's list would not wait for its turn, so it leaves only if it is costly.
         guard APICore.isExempt(request) || !api.isScan(request, of: snapshot, screening: screening)
         else { return .undecided }
         var mayRespond = true
@@ -123,8 +123,10 @@ package final class RequestView: Sendable {
             }
         }
         var random = Random(seed: seed &+ ticket.number &* 0x9E37_79B9_7F4A_7C15)
+        var pace: Pace = .hurried
         let outcome = api.evaluate(
-            request, snapshot: snapshot, at: wall, with: &random, screening: screening)
+            request, snapshot: snapshot, at: wall, with: &random, screening: screening, pace: &pace)
+        guard pace != .abandoned else { return .undecided }
         switch outcome {
         case .respond(let response) where mayRespond: return .respond(response)
         case .commit(let commit):

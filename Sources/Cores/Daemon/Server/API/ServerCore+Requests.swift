@@ -64,23 +64,11 @@ extension ServerCore {
         let count = node.pending.countEvaluation(number)
         switch entry.origin {
         case .client(let ticket, let request):
-            guard !node.api.isScan(request, of: node.store.snapshot) else {
-                node.pending.remove(number)
-                return queueScan(ticket, request, at: now, into: &out)
-            }
-            prepareAPI(for: request, at: now)
-            let outcome = node.api.handle(
-                request, snapshot: snapshot(for: request), at: node.wallTime,
-                after: node.pending.answers(for: number))
-            perform(
-                outcome, number, ticket, of: request.credential, evaluations: count, at: now,
-                into: &out)
+            evaluate(request, number, of: ticket, evaluations: count, at: now, into: &out)
         case .control(_, let write, let user):
-            let outcome: WriteOutcome = node.api.handle(
-                write, by: .system("kube-controller-manager"), appearingAs: UserInfo(user),
-                snapshot: node.store.snapshot, at: node.wallTime,
-                after: node.pending.answers(for: number))
-            perform(outcome, number, evaluations: count, at: now, into: &out)
+            evaluate(
+                write, number, by: .system("kube-controller-manager"), appearingAs: UserInfo(user),
+                evaluations: count, at: now, into: &out)
         case .token(let recipient, let request):
             issueToken(request, to: recipient, number, at: now, into: &out)
         // A server's Store is then older than what its kubelet knows.
@@ -120,15 +108,60 @@ extension ServerCore {
     }
 
     private mutating func evaluate(
-        _ write: ObjectWrite, _ number: Ticket, by user: UserInfo, worker: WorkerProfile? = nil,
+        _ request: APIRequest, _ number: Ticket, of ticket: Ticket, evaluations: Int,
+        at now: Instant, into out: inout Outbox<DaemonEffect>
+    ) {
+        guard !node.api.isScan(request, of: node.store.snapshot) else {
+            node.pending.remove(number)
+            return queueScan(ticket, request, at: now, into: &out)
+        }
+        // Reads are short or find out that they are not, and a watch must begin on this state.
+        guard request.method == .get
+            || request.body.count < HeavyWorkPolicy.bytesMin && mayWork(at: now)
+        else { return scan(request, number, of: ticket, at: now, into: &out) }
+        prepareAPI(for: request, at: now)
+        var pace: Pace = .hurried
+        let outcome: APIOutcome = node.api.handle(
+            request, snapshot: snapshot(for: request), at: node.wallTime,
+            after: node.pending.answers(for: number), pace: &pace)
+        guard pace != .abandoned else {
+            return scan(request, number, of: ticket, at: now, into: &out)
+        }
+        perform(
+            outcome, number, ticket, of: request.credential, evaluations: evaluations, at: now,
+            into: &out)
+    }
+
+    mutating func mayWork(at now: Instant) -> Bool {
+        node.pending.mayWork(at: now, countMax: configuration.limits.stepEvaluationsMax)
+    }
+
+    private mutating func evaluate(
+        _ write: ObjectWrite, _ number: Ticket, by user: UserInfo,
+        appearingAs apparent: UserInfo? = nil, worker: WorkerProfile? = nil,
         exhaustedQuotas: Set<WorkerQuota> = [], evaluations: Int, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        let outcome = node.api.handle(
-            write, by: user, worker: worker, exhaustedQuotas: exhaustedQuotas,
-            snapshot: node.store.snapshot, at: node.wallTime,
-            after: node.pending.answers(for: number))
-        perform(outcome, number, evaluations: evaluations, at: now, into: &out)
+        let (snapshot, wall): (Snapshot, WallTime) = (node.store.snapshot, node.wallTime)
+        let answers: WebhookAnswers? = node.pending.answers(for: number)
+        var pace: Pace = .hurried
+        let outcome: WriteOutcome = node.api.handle(
+            write, by: user, appearingAs: apparent, worker: worker,
+            exhaustedQuotas: exhaustedQuotas, snapshot: snapshot, at: wall, after: answers,
+            pace: &pace)
+        guard pace == .abandoned else {
+            return perform(outcome, number, evaluations: evaluations, at: now, into: &out)
+        }
+        node.pending.setPhase(number, .scanning)
+        let api: APICore = node.api.fork(at: snapshot)
+        let scan: Scan = Scan(isOfClient: false) {
+            var api: APICore = api
+            let outcome: WriteOutcome = api.handle(
+                write, by: user, appearingAs: apparent, worker: worker,
+                exhaustedQuotas: exhaustedQuotas, snapshot: snapshot, at: wall, after: answers)
+            return .result(ScanResult(.write(number, outcome)))
+        }
+        out.append(.scan(number, scan))
     }
 
     /// Tells the API what a request needs besides the Store.
@@ -148,7 +181,7 @@ extension ServerCore {
         return node.store.snapshot(at: revision) ?? node.store.snapshot
     }
 
-    private mutating func perform(
+    mutating func perform(
         _ outcome: APIOutcome, _ number: Ticket, _ ticket: Ticket, of client: Credential,
         evaluations: Int, at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
@@ -164,14 +197,14 @@ extension ServerCore {
                 out.append(.respond(ticket, .status(.contended)))
                 return
             }
-            if proposal.mustRepeat { node.pending.notePart(proposal.response, number) }
+            if proposal.mustRepeat { node.pending.notePart(proposal, number) }
             let response = node.pending.wholeResponse(for: number) ?? proposal.response
             commit(
                 number, preconditions: proposal.preconditions, operations: proposal.operations,
                 proposal.mustRepeat ? nil : response, at: now)
         case .watch(let stream):
             node.pending.remove(number)
-            beginWatch(ticket, stream, of: client, initialEvents: nil, at: now, into: &out)
+            beginWatch(ticket, stream, of: client, at: now, into: &out)
         case .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip, .failover:
             node.respond(outcome, number, ticket, evaluations: evaluations, at: now, into: &out)
         case .ask(let calls, let answers):
@@ -179,7 +212,7 @@ extension ServerCore {
         }
     }
 
-    private mutating func perform(
+    mutating func perform(
         _ outcome: WriteOutcome, _ number: Ticket, evaluations: Int, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
@@ -277,7 +310,7 @@ extension ServerCore {
             case .client(let ticket, _):
                 guard let response = proposal.response else {
                     // A part of a large deletion is done; the rest is evaluated on the new state.
-                    node.pending.restartEvaluations(number)
+                    node.pending.finishPart(number)
                     evaluate(number, at: now, into: &out)
                     return
                 }

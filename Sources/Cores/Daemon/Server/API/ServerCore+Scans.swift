@@ -3,7 +3,7 @@ import Base
 import Objects
 import Store
 
-/// Reads of large collections leave the loop once the Store is as new as they need it.
+/// Large lists and costly evaluations leave the loop once the Store is as new as they need it.
 extension ServerCore {
     mutating func queueScan(
         _ ticket: Ticket, _ request: APIRequest, at now: Instant,
@@ -19,31 +19,65 @@ extension ServerCore {
         }
     }
 
-    /// They see the newest state, so that a watch has little to catch up with afterwards.
     mutating func beginScans(
         _ turns: [ScanQueue.Turn], at now: Instant, into out: inout Outbox<DaemonEffect>
     ) {
         for (ticket, request) in turns {
-            prepareAPI(for: request, at: now)
-            node.api.refresh(from: node.store.snapshot)
-            let scan = Scan(
-                request: request, api: node.api, snapshot: snapshot(for: request),
-                wall: node.wallTime, random: Random(seed: node.seeds.next()))
+            let evaluate: @Sendable () -> APIOutcome = evaluation(of: request, nil, at: now)
+            let scan: Scan = Scan {
+                guard case .respond(let response) = evaluate() else {
+                    return .response(.status(StatusError(.internalError, "a scan came to no list")))
+                }
+                return .response(response)
+            }
             out.append(.scan(ticket, scan))
         }
     }
 
-    mutating func onScanned(
-        _ ticket: Ticket, _ watch: ScannedWatch?, at now: Instant,
+    /// The request keeps its seat and its deadline meanwhile.
+    mutating func scan(
+        _ request: APIRequest, _ number: Ticket, of ticket: Ticket, at now: Instant,
         into out: inout Outbox<DaemonEffect>
     ) {
-        let (client, next) = scans.finish(ticket)
-        if let client, let watch {
-            beginWatch(
-                ticket, watch.stream, of: client, initialEvents: watch.initialEvents, at: now,
-                into: &out)
+        node.pending.setPhase(number, .scanning)
+        let evaluate: @Sendable () -> APIOutcome = evaluation(of: request, number, at: now)
+        out.append(.scan(ticket, Scan { .result(ScanResult(.request(number, evaluate()))) }))
+    }
+
+    private mutating func evaluation(
+        of request: APIRequest, _ number: Ticket?, at now: Instant
+    ) -> @Sendable () -> APIOutcome {
+        prepareAPI(for: request, at: now)
+        let api: APICore = node.api.fork(at: node.store.snapshot)
+        let (snapshot, wall): (Snapshot, WallTime) = (snapshot(for: request), node.wallTime)
+        let answers: WebhookAnswers? = number.flatMap { node.pending.answers(for: $0) }
+        let deletedThrough: Key? = number.flatMap { node.pending.deletedThrough(for: $0) }
+        return {
+            var (api, pace): (APICore, Pace) = (api, .unhurried)
+            return api.handle(
+                request, snapshot: snapshot, at: wall, after: answers,
+                deletedThrough: deletedThrough, pace: &pace)
         }
-        beginScans(next, at: now, into: &out)
+    }
+
+    mutating func onScanned(
+        _ ticket: Ticket, _ result: ScanResult?, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
+    ) {
+        switch result?.content {
+        case nil: beginScans(scans.finish(ticket), at: now, into: &out)
+        case .replayed(let bytes, let rest): onReplayed(ticket, bytes, rest, at: now, into: &out)
+        case .request(let number, let outcome):
+            guard let entry = node.pending[number], case .scanning = entry.phase,
+                case .client(_, let request) = entry.origin
+            else { return }
+            perform(
+                outcome, number, ticket, of: request.credential, evaluations: entry.evaluations,
+                at: now, into: &out)
+        case .write(let number, let outcome):
+            guard let entry = node.pending[number], case .scanning = entry.phase else { return }
+            perform(outcome, number, evaluations: entry.evaluations, at: now, into: &out)
+        }
     }
 
     mutating func wakeScans(at now: Instant, into out: inout Outbox<DaemonEffect>) {

@@ -4,10 +4,9 @@ import Objects
 import Store
 
 extension ServerCore {
-    /// - Parameter initialEvents: nil when they are still to be made.
     mutating func beginWatch(
-        _ ticket: Ticket, _ stream: WatchStream, of client: Credential, initialEvents: [UInt8]?,
-        at now: Instant, into out: inout Outbox<DaemonEffect>
+        _ ticket: Ticket, _ stream: WatchStream, of client: Credential, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
     ) {
         let limits = configuration.limits
         let user = node.user(of: client, at: node.wallTime).flatMap { $0.isMaster ? nil : $0.name }
@@ -20,49 +19,70 @@ extension ServerCore {
             out.append(.respond(ticket, .status(error)))
             return
         }
-        var stream = stream
         out.append(.beginWatch(ticket, contentType: stream.contentType))
-        guard let missed = missedChanges(of: stream) else {
-            out.append(.watchBytes([ticket], stream.expired(oldest: node.store.revision)))
-            out.append(.endWatch(ticket))
-            return
+        let timeline: StoreTimeline = node.store.timeline
+        guard let replay = WatchReplay(stream, timeline, limits: configuration.api.limits) else {
+            return expireWatch(ticket, stream, into: &out)
         }
         var backlog = node.api.backlog(of: stream, at: node.wallTime)
-        if backlog != nil {
-            backlog?.begin(stream, node.store.snapshot, missed: missed)
-        } else {
-            var bytes = initialEvents ?? stream.initialEvents(node.store.snapshot)
-            for change in missed { bytes += stream.event(for: change) ?? [] }
-            if !bytes.isEmpty { out.append(.watchBytes([ticket], bytes)) }
+        // Most clients watch the stored version, and then the webhook has nothing to convert.
+        let isReplayed: Bool = backlog == nil || !stream.beginsWithConversion(timeline)
+        if !isReplayed {
+            backlog?.begin(
+                stream, timeline.snapshot, missed: stream.missedChanges(in: timeline.history))
         }
         let bookmark = now + limits.bookmarkInterval
         let audience = watches.insert(
-            ticket, stream, backlog, user: user, ends: now + .seconds(stream.timeoutSeconds),
+            ticket, stream, backlog, isReplayed: isReplayed, user: user,
+            ends: now + .seconds(stream.timeoutSeconds),
             nextBookmark: stream.allowsBookmarks ? bookmark : nil)
-        if backlog != nil { advanceWatch(audience, into: &out) }
+        guard isReplayed else { return advanceWatch(audience, into: &out) }
+        advance(replay, of: ticket, mayBeginHere: replay.isShort, at: now, into: &out)
     }
 
-    /// The changes since the revision that the client knows; nil when those are forgotten.
-    private func missedChanges(of stream: WatchStream) -> [Change]? {
-        let broken = brokenTransaction(of: stream)
-        guard stream.start < node.store.revision else { return broken }
-        let missed = node.store.changes(after: stream.start, in: stream.range, limit: .max)
-        guard case .changes(let changes, _) = missed else { return nil }
-        return broken.isEmpty ? changes : broken + changes
+    private mutating func expireWatch(
+        _ ticket: Ticket, _ stream: WatchStream, into out: inout Outbox<DaemonEffect>
+    ) {
+        watches.remove(ticket)
+        out.append(.watchBytes([ticket], stream.expired(oldest: node.store.revision)))
+        out.append(.endWatch(ticket))
     }
 
-    /// The changes of the revision from which a watch goes on, when there are several: its
-    /// connection may have broken between two of them, and the revision does not tell. A client
-    /// takes a change that it knows for no news, while one that it never saw is lost for it.
-    private func brokenTransaction(of stream: WatchStream) -> [Change] {
-        guard stream.goesOn, stream.start > .zero else { return [] }
-        let before = Revision(stream.start.number - 1)
-        // One revision is never cut in two, so a limit of one gives all its changes.
-        guard case .changes(let found, _) =
-            node.store.changes(after: before, in: stream.range, limit: 1)
-        else { return [] }
-        let changes = found.prefix { $0.revision == stream.start }
-        return changes.count > 1 ? Array(changes) : []
+    /// A piece of a replay has come from a scan thread.
+    mutating func onReplayed(
+        _ ticket: Ticket, _ bytes: [UInt8], _ rest: WatchReplay, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
+    ) {
+        guard watches.entries[ticket] != nil else { return }
+        if !bytes.isEmpty { out.append(.watchBytes([ticket], bytes)) }
+        var replay: WatchReplay = rest
+        if rest.isDone { replay.add(watches.takeLateChanges(of: ticket)) }
+        advance(replay, of: ticket, mayBeginHere: rest.isDone, at: now, into: &out)
+    }
+
+    /// The loop writes a little itself, because a watch is caught up only if no change comes in
+    /// between. The scan threads write the rest, as fast as the client reads.
+    private mutating func advance(
+        _ replay: WatchReplay, of ticket: Ticket, mayBeginHere: Bool, at now: Instant,
+        into out: inout Outbox<DaemonEffect>
+    ) {
+        var replay: WatchReplay = replay
+        replay.stream.wall = node.wallTime
+        if mayBeginHere, !replay.isDone, mayWork(at: now) {
+            let bytes: [UInt8] = replay.next(bytesMin: HeavyWorkPolicy.bytesMin)
+            if !bytes.isEmpty { out.append(.watchBytes([ticket], bytes)) }
+        }
+        guard !replay.isDone else {
+            let patient: UInt64? = watches.finishReplay(of: ticket, replay.stream)
+            if let patient { advanceWatch(patient, into: &out) }
+            return
+        }
+        let scan: Scan = Scan { [replay] in
+            var rest: WatchReplay = replay
+            let bytes: [UInt8] = rest.next(bytesMin: ListPieces.bytesMin)
+            return .result(ScanResult(.replayed(bytes, rest: rest)))
+        }
+        out.append(.scan(ticket, scan))
     }
 
     mutating func feedWatches(_ change: Change, into out: inout Outbox<DaemonEffect>) {
@@ -70,6 +90,9 @@ extension ServerCore {
         for audience in watches.watching(change.key) {
             if watches.postpone(change, audience) {
                 advanceWatch(audience, into: &out)
+                if let (ticket, stream) = watches.overtaken(audience, configuration.api.limits) {
+                    expireWatch(ticket, stream, into: &out)
+                }
                 continue
             }
             if let told = watches.event(audience, for: &events, at: node.wallTime) {

@@ -14,7 +14,7 @@ extension ServerCore {
             return
         }
         guard !calls.isEmpty else {
-            // Costly policies go on after a pause, in which the loop responds to other nodes.
+            // Costly policies go on after a pause, in which others have the scan thread.
             node.pending.suspend(number, for: answers, until: now)
             let end: Instant = now + configuration.limits.retryPause
             return node.pending.setPhase(number, .pausing, attention: end)

@@ -19,7 +19,7 @@ struct WatchTable: Sendable {
         let ends: Instant
         /// When the next bookmark is due; nil when the client takes none.
         var nextBookmark: Instant?
-        fileprivate let audience: UInt64
+        fileprivate var audience: UInt64
         /// Nil for an administrator.
         fileprivate let user: String?
     }
@@ -65,6 +65,8 @@ struct WatchTable: Sendable {
     private var countsByUser: [String: Int] = [:]
     /// Audiences with a backlog.
     private var patient: Set<UInt64> = []
+    /// Audiences of one watch whose replay is under way, with the changes that have come since.
+    private var replaying: [UInt64: (changes: [Change], bytes: Int)] = [:]
     /// Those that wait for webhooks, by the numbers under which these were asked.
     private var asking: [Ticket: UInt64] = [:]
     private var deadlines = TicketDeadlines()
@@ -84,12 +86,15 @@ struct WatchTable: Sendable {
 
     func count(of user: String) -> Int { countsByUser[user] ?? 0 }
 
-    /// Returns the audience to which the watch belongs.
+    /// Returns the watch's audience, which is its own.
+    ///
+    /// - Parameter isReplayed: whether changes are kept for it until ``finishReplay(of:_:)``.
     mutating func insert(
-        _ ticket: Ticket, _ stream: WatchStream, _ backlog: WatchBacklog?, user: String?,
-        ends: Instant, nextBookmark: Instant?
+        _ ticket: Ticket, _ stream: WatchStream, _ backlog: WatchBacklog?, isReplayed: Bool,
+        user: String?, ends: Instant, nextBookmark: Instant?
     ) -> UInt64 {
-        let audience = audience(of: stream, backlog)
+        let audience = addAudience(stream, backlog)
+        if isReplayed { replaying[audience] = ([], 0) }
         audiences[audience]?.insert(ticket)
         let entry = Entry(ends: ends, nextBookmark: nextBookmark, audience: audience, user: user)
         entries[ticket] = entry
@@ -98,13 +103,10 @@ struct WatchTable: Sendable {
         return audience
     }
 
-    /// The audience to which a watch belongs; a new one when it is the first.
-    private mutating func audience(of stream: WatchStream, _ backlog: WatchBacklog?) -> UInt64 {
-        if let form = stream.audience, let number = numbers[form] { return number }
+    private mutating func addAudience(_ stream: WatchStream, _ backlog: WatchBacklog?) -> UInt64 {
         lastAudience += 1
         audiences[lastAudience] = Audience(stream, backlog)
         if backlog != nil { patient.insert(lastAudience) }
-        if let form = stream.audience { numbers[form] = lastAudience }
         if let key = stream.onlyKey {
             byKey[key, default: []].append(lastAudience)
         } else {
@@ -126,7 +128,9 @@ struct WatchTable: Sendable {
     private mutating func removeAudience(_ number: UInt64) {
         guard let stream = audiences.removeValue(forKey: number)?.stream else { return }
         patient.remove(number)
-        if let form = stream.audience { numbers[form] = nil }
+        if replaying.removeValue(forKey: number) == nil, let form = stream.audience {
+            numbers[form] = nil
+        }
         if let key = stream.onlyKey {
             byKey[key]?.removeAll { $0 == number }
             if byKey[key]?.isEmpty == true { byKey[key] = nil }
@@ -163,10 +167,58 @@ struct WatchTable: Sendable {
         return (tickets, bytes)
     }
 
+    // MARK: Replay
+
+    /// The changes that have come since the watch's replay began, or since the last call. None if
+    /// a webhook may have to convert them: those go to its backlog.
+    mutating func takeLateChanges(of ticket: Ticket) -> [Change] {
+        guard let number = entries[ticket]?.audience, !patient.contains(number),
+            let late = replaying[number]
+        else { return [] }
+        replaying[number] = ([], 0)
+        return late.changes
+    }
+
+    /// From now on the watch hears what others of its kind do. Returns its audience if that has a
+    /// backlog, which must be advanced.
+    mutating func finishReplay(of ticket: Ticket, _ stream: WatchStream) -> UInt64? {
+        guard let own = entries[ticket]?.audience else { return nil }
+        if let shared = stream.audience.flatMap({ numbers[$0] }) {
+            removeAudience(own)
+            audiences[shared]?.insert(ticket)
+            entries[ticket]?.audience = shared
+            return nil
+        }
+        audiences[own]?.stream = stream
+        if let form = stream.audience { numbers[form] = own }
+        for change in replaying.removeValue(forKey: own)?.changes ?? [] {
+            audiences[own]?.backlog?.add(change)
+        }
+        return patient.contains(own) ? own : nil
+    }
+
+    /// The watch of an audience whose replay has fallen too far behind.
+    func overtaken(_ number: UInt64, _ limits: APILimits) -> (Ticket, WatchStream)? {
+        guard let late = replaying[number],
+            late.changes.count > limits.watchBacklogMax || late.bytes > limits.watchBacklogBytesMax,
+            let audience = audiences[number], let ticket = audience.tickets.first
+        else { return nil }
+        return (ticket, audience.stream)
+    }
+
     // MARK: Webhooks
 
-    /// Keeps a change for an audience whose objects a webhook converts; false for all others.
+    /// Keeps a change for an audience that is in its replay, or whose objects a webhook converts;
+    /// false for all others.
     mutating func postpone(_ change: Change, _ audience: UInt64) -> Bool {
+        if !replaying.isEmpty, replaying[audience] != nil {
+            guard audiences[audience]?.stream.range.contains(change.key) == true else {
+                return true
+            }
+            replaying[audience]?.changes.append(change)
+            replaying[audience]?.bytes += (change.document ?? change.previous)?.bytes.count ?? 0
+            return true
+        }
         guard !patient.isEmpty, patient.contains(audience) else { return false }
         audiences[audience]?.backlog?.add(change)
         return true
@@ -200,8 +252,9 @@ struct WatchTable: Sendable {
 
     /// Whether a client has yet to hear of something that has happened.
     func isBehind(_ ticket: Ticket) -> Bool {
-        guard !patient.isEmpty, let entry = entries[ticket] else { return false }
-        return audiences[entry.audience]?.backlog?.isBehind ?? false
+        guard let entry = entries[ticket] else { return false }
+        return replaying[entry.audience] != nil
+            || audiences[entry.audience]?.backlog?.isBehind ?? false
     }
 
     /// What tells a client that it has seen everything up to the revision.
