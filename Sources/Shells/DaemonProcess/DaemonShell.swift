@@ -53,7 +53,6 @@ actor DaemonShell {
     var pathProblems: [HostProblem] = []
     let arp: ARPResponder
     let jobs = JobQueue()
-    let scanThreads = NIOThreadPool(numberOfThreads: max(2, min(16, System.coreCount)))
     nonisolated let webhooks = WebhookClient()
     nonisolated let frontProxy = FrontProxy()
     let peersFile: PeersFile
@@ -185,7 +184,6 @@ actor DaemonShell {
             self.assumeIsolated { $0.receive(.wake) }
         }
         self.auditor = auditor
-        scanThreads.start()
         publishView()
         links = PeerLinks(eventLoop: eventLoop, trust: trust)
         self.front = front
