@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Kubelet
+import Leases
 import Objects
 import Testing
 
