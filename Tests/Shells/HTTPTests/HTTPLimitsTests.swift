@@ -195,6 +195,19 @@ struct HTTPLimitsTests {
             / TestServer.Receiver.longBytes
     }
 
+    @Test func `the next piece waits until the client has read the last`() async throws {
+        let server = try await TestServer()
+        let client = try await Self.stall(server, after: "GET /stream HTTP/1.1\r\nhost: a\r\n\r\n")
+        let exchange = try #require(server.receiver.streams.first)
+        let left = exchange.channel.eventLoop.makePromise(of: Int.self)
+        exchange.relay([UInt8](repeating: 65, count: TestServer.Receiver.longBytes))
+        exchange.whenRead { left.succeed(exchange.outstandingBytes) }
+        #expect(try await exchange.channel.eventLoop.submit { exchange.outstandingBytes }.get() > 0)
+        try await client.channel.setOption(ChannelOptions.autoRead, value: true).get()
+        #expect(try await left.futureResult.get() == 0)
+        try await client.channel.close()
+    }
+
     private static let long = "GET /long HTTP/1.1\r\nhost: a\r\n\r\n"
     private static let lastLong = "GET /long HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n"
 
