@@ -46,6 +46,9 @@ struct Leadership: Sendable {
         case loaded
     }
 
+    /// A page ends with the document that reaches this size, because one step parses all of it.
+    private static let pageBytesMax: Int = 1_024 * 1_024
+
     private var role: Role = .following
     private var cache: Cache = .empty
     /// The last key of the previous page of the CRDs, or of the objects.
@@ -91,8 +94,14 @@ struct Leadership: Sendable {
         guard isLoading else { return nil }
         let isDefinitions: Bool = cache == .loadingDefinitions
         let range: KeyRange = isDefinitions ? .definitions : .everything
-        let documents = snapshot.list(range, after: cursor, limit: limit)
-        let isLast: Bool = documents.count < limit
+        var documents: [(key: Key, document: Document)] = []
+        var (bytes, isLast): (Int, Bool) = (0, true)
+        snapshot.forEach(in: range, after: cursor) { key, document in
+            documents.append((key, document))
+            bytes += document.bytes.count
+            isLast = documents.count < limit && bytes < Self.pageBytesMax
+            return isLast
+        }
         cursor = isLast ? nil : documents.last?.key
         if isLast { cache = isDefinitions ? .loadingObjects : .loaded }
         return Page(documents: documents, isDefinitions: isDefinitions, isLast: isLast)
