@@ -43,6 +43,12 @@ extension ClusterState {
             fresh[node, default: NodeLedger()].add(pod)
             precondition(!isWaiting(pod.key), "\(pod.key) waits and is on \(node)")
         }
+        precondition(
+            endedPods.count == pods.values.count { EndedPod($0) != nil },
+            "each Pod that has ended is in line to be collected")
+        precondition(
+            missingOwners.allSatisfy { record(uid: $0) == nil && !dependents(ofUID: $0).isEmpty },
+            "a missing owner is named by an object, and does not exist")
         precondition(fresh.count == ledgers.count, "a ledger for every Node in use and no other")
         precondition(
             nodeTable.nodes.map(\.name) == nodes.keys.sorted()

@@ -7,7 +7,9 @@ extension ControlCore {
     mutating func markDirty(_ change: ObjectChange) {
         if change.key.resource == .pods, !state.isWaiting(change.key) {
             reports.leave(WorkItem(.scheduler, change.key))
+            roomWaiters.remove(change.key)
         }
+        for node in Scheduler.vacatedNodes(change, in: state) { roomWaiters.offerRoom(on: node) }
         for controller in ControllerName.allCases {
             for key in controller.implementation.keys(affectedBy: change, in: state) {
                 enqueue(WorkItem(controller, key))
@@ -23,11 +25,13 @@ extension ControlCore {
         writes.send(into: &out)
         while max(flights.count, writes.count) < configuration.writesInFlightMax {
             guard left > 0 else {
-                isOverBudget = !queue.isEmpty || !bursts.isEmpty || !unreviewed.isEmpty
+                isOverBudget =
+                    !queue.isEmpty || !bursts.isEmpty || !unreviewed.isEmpty
+                    || roomWaiters.hasOffers
                 if isOverBudget { out.append(.mark("control.step-bound-reached")) }
                 return
             }
-            guard let item = bursts.pop(withRoomIn: writes) ?? queue.pop(in: state) else {
+            guard let item = bursts.pop(withRoomIn: writes) ?? popItem() else {
                 guard !unreviewed.isEmpty else { return }
                 reviewLoaded()
                 left = 0
@@ -68,7 +72,12 @@ extension ControlCore {
         if Self.asksOthers(item.controller) {
             context.extensionAnswer = probes.answer(about: item.key)
         }
+        if item.controller == .quota { state.beginTally(of: item.key) }
         let result = item.controller.implementation.reconcile(item.key, in: state, context)
+        if item.controller == .scheduler {
+            roomWaiters.remove(item.key)
+            if result.lacksRoom, let pod = state.pod(item.key) { roomWaiters.insert(pod) }
+        }
         guard result.proposals.count < BurstQueue.writesMin || writes.hasRoom(for: item) else {
             return bursts.append(item)
         }

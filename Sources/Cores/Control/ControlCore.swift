@@ -30,6 +30,7 @@ package struct ControlCore: Sendable {
     var tickets = TicketCounter()
     var queue = WorkQueue()
     var bursts: BurstQueue = BurstQueue()
+    var roomWaiters: RoomWaiters = RoomWaiters()
     var writes: WritePacer
     package var hasUnsentWrites: Bool { writes.hasUnsent }
     var flights: [Ticket: Flight] = [:]
@@ -176,7 +177,7 @@ package struct ControlCore: Sendable {
     }
 
     private mutating func onStarted(_ now: Instant) {
-        if isStandby { unreviewed = state.allKeys } else { onStopped() }
+        if isStandby { unreviewed = state.resources.flatMap(state.keys) } else { onStopped() }
         isStandby = false
         isLeading = true
         state.beginLeading(at: now)
@@ -229,6 +230,7 @@ package struct ControlCore: Sendable {
         state.reset()
         queue = WorkQueue()
         bursts = BurstQueue()
+        roomWaiters = RoomWaiters()
         flights = [:]
         flightOrder = []
         writes = WritePacer(batchMax: configuration.writesPerWakeMax)

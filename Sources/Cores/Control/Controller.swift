@@ -106,6 +106,8 @@ package struct Reconciliation: Sendable, Equatable {
     package var explanation: String?
     /// All that is written tells people why something is not done, so it may wait for its turn.
     package var isReport = false
+    /// The Pod fits nowhere, but might if others left their Node.
+    var lacksRoom: Bool = false
     /// The Pods' use must be measured anew before there is anything to decide.
     package var needsUsage = false
     /// What the authority must sign before there is anything to write.

@@ -12,8 +12,19 @@ struct WorkQueue: Sendable {
 
     mutating func insert(_ item: WorkItem) { dirty[item.controller.rawValue].insert(item.key) }
 
-    /// The next item. The scheduler's batch is put into the order in which Pods are placed.
+    /// Whether this controller, or one before it, has keys.
+    func hasItems(upTo controller: ControllerName) -> Bool {
+        (!batch.isEmpty && batchController <= controller)
+            || dirty[...controller.rawValue].contains { !$0.isEmpty }
+    }
+
     mutating func pop(in state: ClusterState) -> WorkItem? {
+        defer { _ = batch.popLast() }
+        return peek(in: state)
+    }
+
+    /// The next item. The scheduler's batch is put into the order in which Pods are placed.
+    mutating func peek(in state: ClusterState) -> WorkItem? {
         if batch.isEmpty {
             guard let controller = ControllerName.allCases.first(where: {
                 !dirty[$0.rawValue].isEmpty
@@ -24,6 +35,6 @@ struct WorkQueue: Sendable {
             batch = keys.reversed()
             dirty[controller.rawValue] = []
         }
-        return batch.popLast().map { WorkItem(batchController, $0) }
+        return batch.last.map { WorkItem(batchController, $0) }
     }
 }

@@ -15,14 +15,15 @@ package enum APIServiceController: Controller {
         case .customResourceDefinitions:
             let group = CustomResource.names(ofDefinition: key.name).group
             let versions = state.definition(key)?.resource?.servedVersions ?? []
-            let known = state.keys(.apiServices).filter { $0.name.hasByteSuffix("." + group) }
+            let known: [ObjectKey] = Array(state.index[.serving(group: group)])
             return known + versions.map { ObjectKey(.apiServices, name: "\($0).\(group)") }
         case .services:
-            return state.apiServices(behind: key)
+            return state.keys(.apiServices, referringTo: key)
         case .endpointSlices:
             guard let name = change.record?.labels[EndpointSlices.serviceLabel] else { return [] }
-            return state.apiServices(
-                behind: ObjectKey(.services, namespace: key.namespace, name: name))
+            return state.keys(
+                .apiServices,
+                referringTo: ObjectKey(.services, namespace: key.namespace, name: name))
         default:
             return []
         }
@@ -147,8 +148,10 @@ package enum APIServiceController: Controller {
                 reason: "ServicePortError",
                 message: "\(place) is not listening on port \(served.port)")
         }
-        let slices = state.records(.endpointSlices, inNamespace: served.service.namespace)
-            .filter { $0.labels[EndpointSlices.serviceLabel] == served.service.name }
+        let label: LabelSelector.Label = .init(
+            name: EndpointSlices.serviceLabel, value: served.service.name)
+        let slices: [ObjectRecord] = state.records(
+            state.index[.labelled(.init(.endpointSlices, served.service.namespace), label)])
         guard !slices.isEmpty else {
             throw Finding(
                 reason: "EndpointsNotFound", message: "cannot find endpointslices for \(place)")

@@ -20,21 +20,29 @@ package enum AccountTokenController: Controller {
         case .secrets:
             return change.record.map(isOfAccount) ?? false ? [change.key] : []
         case .serviceAccounts where change.new == nil:
-            return state.records(.secrets, inNamespace: change.key.namespace)
-                .filter(isOfAccount).map(\.key)
+            return state.keys(.secrets, referringTo: change.key)
         default:
             return []
         }
     }
 
     static func isOfAccount(_ record: ObjectRecord) -> Bool {
-        record.key.resource == .secrets && record.json["type"]?.string == type
+        record.key.resource == .secrets && !record.references.isEmpty
+    }
+
+    /// Nil for a Secret of another type.
+    static func account(of secret: JSON, _ key: ObjectKey) -> ObjectKey? {
+        guard secret["type"]?.string == type else { return nil }
+        let name: String = secret["metadata"]?["annotations"]?[nameKey]?.string ?? ""
+        return ObjectKey(.serviceAccounts, namespace: key.namespace, name: name)
     }
 
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let secret = state.record(key) else { return forget(key, in: state) }
+        guard let secret = state.record(key)?.keepingDocument() else {
+            return forget(key, in: state)
+        }
         guard !secret.isBeingDeleted else { return .nothing }
         var result = Reconciliation()
         let annotations = secret.metadata.annotations
@@ -71,7 +79,7 @@ package enum AccountTokenController: Controller {
 
     private static func forget(_ key: ObjectKey, in state: ClusterState) -> Reconciliation {
         var result = Reconciliation()
-        for account in state.records(.serviceAccounts, inNamespace: key.namespace) {
+        for account in state.records(state.keys(.serviceAccounts, referringTo: key)) {
             var document = account.json
             let listed = document["secrets"]?.array ?? []
             let left = listed.filter { $0["name"]?.string != key.name }

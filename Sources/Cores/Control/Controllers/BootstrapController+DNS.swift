@@ -16,7 +16,7 @@ extension BootstrapController {
         let home = state.record(ObjectKey(.namespaces, name: dnsService.namespace))
         guard let home, !home.isBeingDeleted else { return }
         if let service = state.record(dnsService) {
-            guard service.selector.isEmpty else { return leaveDNS(in: state, &result) }
+            guard service.selectors.isEmpty else { return leaveDNS(in: state, &result) }
         } else {
             result.propose(
                 .create(.services, service(in: state, context)), why: "every cluster has it")

@@ -3,10 +3,8 @@ import JSON
 import Objects
 
 extension ObjectRecord {
-    var generation: Int64 { json["metadata"]?["generation"]?.integer ?? 0 }
     var spec: JSON { json["spec"] ?? [:] }
     var status: JSON { json["status"] ?? [:] }
-    var createdAt: WallTime { metadata.creationTimestamp ?? WallTime(seconds: 0) }
 
     /// A condition of the status, if it holds.
     func trueCondition(_ type: String) -> Condition? {
@@ -15,11 +13,7 @@ extension ObjectRecord {
     }
 
     /// `spec.selector` of an object that keeps Pods; a ReplicationController's is plain labels.
-    var podSelector: LabelSelector {
-        let selector = spec["selector"] ?? [:]
-        let isPlain = key.resource == .replicationControllers
-        return LabelSelector(isPlain ? ["matchLabels": selector] : selector)
-    }
+    var podSelector: LabelSelector { selectors.first ?? LabelSelector([:]) }
 
     /// The key by which clients know the object: that of a custom resource has no version.
     var clientKey: ObjectKey {
@@ -60,9 +54,10 @@ extension Reconciliation {
 
     /// Deletes objects that nobody deletes yet, as many as may be at once.
     mutating func delete(
-        _ records: [ObjectRecord], why: String, in state: ClusterState, _ context: ControlContext
+        _ keys: some Sequence<ObjectKey>, why: String, in state: ClusterState,
+        _ context: ControlContext
     ) {
-        for record in records
+        for case let record? in keys.lazy.map(state.record)
         where !record.isBeingDeleted && !state.isDeletionUnderWay(uid: record.uid) {
             guard proposals.count < context.configuration.burstMax else {
                 return requeue(after: .zero)
@@ -84,16 +79,14 @@ extension Reconciliation {
 extension ClusterState {
     /// Whether the Pod stays for somebody to see how it ended when it is deleted without grace.
     /// Any other is gone before anybody could.
-    func isHeld(_ pod: PodRecord) -> Bool { !(record(pod.key)?.finalizers.isEmpty ?? true) }
+    func isHeld(_ pod: PodRecord) -> Bool { !pod.finalizers.isEmpty }
 
-    /// The Pods that a selector chooses, looked up by labels where it names some.
-    func pods(selectedBy selector: LabelSelector, inNamespace namespace: String) -> [PodRecord] {
-        let labels = selector.json["matchLabels"].stringMap.map { ($0.key, $0.value) }
-        let pods =
-            labels.isEmpty
-            ? records(.pods, inNamespace: namespace).compactMap { pod($0.key) }
-            : self.pods(withLabels: labels, inNamespace: namespace)
-        return pods.filter { selector.matches($0.labels) }
+    func budgets(selecting pod: PodRecord) -> [ObjectRecord] {
+        records(keys(.podDisruptionBudgets, selecting: pod.labels, inNamespace: pod.key.namespace))
+    }
+
+    func services(selecting pod: PodRecord) -> [ObjectKey] {
+        keys(.services, selecting: pod.labels, inNamespace: pod.key.namespace)
     }
 
     /// The objects of a type that control the changed object, or would adopt it.
@@ -113,10 +106,7 @@ extension ClusterState {
     /// controller yet and its labels match.
     private func adopters(of change: ObjectChange, _ resource: Resource) -> [ObjectKey] {
         guard let new = change.new, new.controller == nil, !new.labels.isEmpty else { return [] }
-        return records(resource, inNamespace: change.key.namespace).filter {
-            let selector = $0.podSelector
-            return !selector.isEmpty && selector.matches(new.labels)
-        }.map(\.key)
+        return keys(resource, selecting: new.labels, inNamespace: change.key.namespace)
     }
 }
 

@@ -101,7 +101,7 @@ package enum DefinitionController: Controller {
     ) -> Reconciliation {
         guard record.finalizers.contains(finalizer) else { return .nothing }
         var result = Reconciliation()
-        let objects = definition.resource.map { state.records($0.stored) } ?? []
+        let objects: [ObjectKey] = definition.resource.map { state.keys($0.stored) } ?? []
         guard !objects.isEmpty else {
             result.propose(
                 .removeFinalizer(finalizer, from: record.key, uid: record.uid),

@@ -32,11 +32,11 @@ package enum DeploymentController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard let deployment = state.record(key) else { return .nothing }
-        let selector = LabelSelector(deployment.spec["selector"] ?? [:])
+        let selector = deployment.podSelector
         guard !selector.isEmpty else { return .refused("its selector is empty") }
         var result = Reconciliation()
-        for set in state.unmanaged(.replicaSets, inNamespace: key.namespace)
-        where !set.isBeingDeleted && !deployment.isBeingDeleted && selector.matches(set.labels) {
+        for set in state.orphans(.replicaSets, for: deployment)
+        where !set.isBeingDeleted && !deployment.isBeingDeleted {
             result.propose(
                 .adopt(set, by: deployment), why: "its labels match and nobody controls it")
         }

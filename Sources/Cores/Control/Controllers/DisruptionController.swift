@@ -22,17 +22,18 @@ package enum DisruptionController: Controller {
         case .podDisruptionBudgets: return [change.key]
         case .pods:
             let labels = [change.old, change.new].compactMap { $0?.labels }
-            let budgets = state.records(.podDisruptionBudgets, inNamespace: namespace)
-                .filter { budget in labels.contains { selects(budget, $0) } }.map(\.key)
+            let budgets: [ObjectKey] = Set(labels).flatMap {
+                state.keys(.podDisruptionBudgets, selecting: $0, inNamespace: namespace)
+            }
             let isDisrupted = state.pod(change.key)?.disruptedSince != nil
             return isDisrupted ? budgets + [change.key] : budgets
         case .nodes: return change.changesNodeReadiness ? state.keys(.podDisruptionBudgets) : []
         case .replicaSets, .replicationControllers, .deployments, .statefulSets:
             guard change.old?.generation != change.new?.generation else { return [] }
-            return state.records(.podDisruptionBudgets, inNamespace: namespace).map(\.key)
+            return budgets(ofWorkload: change, in: state)
         default:
             guard change.key.resource.isCustom else { return [] }
-            let budgets = state.records(.podDisruptionBudgets, inNamespace: namespace).map(\.key)
+            let budgets: [ObjectKey] = budgets(ofWorkload: change, in: state)
             let isScaled =
                 !budgets.isEmpty
                 && change.old.flatMap(state.scale)?.replicas
@@ -41,15 +42,21 @@ package enum DisruptionController: Controller {
         }
     }
 
-    /// A budget without a selector has no Pods; one with an empty selector has all.
-    static func selects(_ budget: ObjectRecord, _ labels: [String: String]) -> Bool {
-        budget.spec["selector"].map { LabelSelector($0).matches(labels) } ?? false
+    /// The budgets of the Pods that an object controls, itself or through ReplicaSets.
+    private static func budgets(
+        ofWorkload change: ObjectChange, in state: ClusterState
+    ) -> [ObjectKey] {
+        let namespace: String = change.key.namespace
+        guard !state.keys(.podDisruptionBudgets, inNamespace: namespace).isEmpty else { return [] }
+        let owners: [String] = Set([change.old?.uid, change.new?.uid].compactMap { $0 })
+            .flatMap { [$0] + state.records(.replicaSets, controlledBy: $0).map(\.uid) }
+        return Set(owners.flatMap(state.pods(controlledBy:)).map(\.labels)).flatMap {
+            state.keys(.podDisruptionBudgets, selecting: $0, inNamespace: namespace)
+        }
     }
 
     private static func members(of budget: ObjectRecord, in state: ClusterState) -> [PodRecord] {
-        guard let selector = budget.spec["selector"] else { return [] }
-        return state.pods(
-            selectedBy: LabelSelector(selector), inNamespace: budget.key.namespace)
+        budget.selectors.flatMap { state.pods(selectedBy: $0, inNamespace: budget.key.namespace) }
     }
 
     package static func reconcile(

@@ -25,13 +25,26 @@ package enum EndpointsController: Controller {
                 .map { ObjectKey(.services, namespace: namespace, name: $0) }
                 .filter { state.record($0) != nil }
         case .pods:
-            let before = change.old?.labels ?? [:]
-            let after = change.new?.labels ?? [:]
-            let keys = state.services(selecting: after, inNamespace: namespace)
-            return before == after
-                ? keys : keys + state.services(selecting: before, inNamespace: namespace)
+            // An evicted Pod stays in its Service for as long as its successors start.
+            guard !state.failover.evicted.isEmpty || change.oldPod?.disruptedSince != nil
+                || !areAlike(change.oldPod, state.pod(change.key))
+            else { return [] }
+            return Set([change.old, change.new].compactMap { $0?.labels }).flatMap {
+                state.keys(.services, selecting: $0, inNamespace: namespace)
+            }
         default: return []
         }
+    }
+
+    /// Whether a Pod's endpoint stays as it is. Most changes of a starting Pod leave it so, and a
+    /// reconciliation visits all Pods of the Service.
+    private static func areAlike(_ old: PodRecord?, _ new: PodRecord?) -> Bool {
+        guard old?.endpoint.address != nil || new?.endpoint.address != nil else { return true }
+        // The same record stands for a change of its node, or of its deletion.
+        guard let old, let new, old !== new else { return false }
+        return old.uid == new.uid && old.labels == new.labels && old.endpoint == new.endpoint
+            && (old.nodeName, old.isReady, old.isFinished, old.isBeingDeleted)
+                == (new.nodeName, new.isReady, new.isFinished, new.isBeingDeleted)
     }
 
     package static func reconcile(
@@ -46,8 +59,7 @@ package enum EndpointsController: Controller {
             }
             return result
         }
-        let selector = service.selector
-        guard !selector.isEmpty else {
+        guard !service.selectors.isEmpty else {
             return .refused("it has no selector; its endpoints are somebody else's")
         }
         if let namespace = state.record(ObjectKey(.namespaces, name: key.namespace)),
@@ -56,7 +68,7 @@ package enum EndpointsController: Controller {
             return .refused("its namespace is being deleted")
         }
         var ports = ServicePorts(of: service)
-        var members = state.pods(withLabels: selector, inNamespace: key.namespace)
+        var members = state.pods(behind: key)
             .compactMap { ServiceMember($0, of: service, &ports, in: state) }
         if !state.failover.evicted.isEmpty, !members.contains(where: \.isReady) {
             for index in members.indices { members[index].stayForReplacement(in: state) }

@@ -20,9 +20,8 @@ enum EndpointsObject {
         let hasPorts = !(service.spec["ports"]?.array ?? []).isEmpty
         let all = members.filter { member in
             (!member.isTerminating || publishes) && (!hasPorts || !member.ports.isEmpty)
-        }.sorted { left, right in
-            (sortKey(left.address), left.uid) < (sortKey(right.address), right.uid)
-        }
+        }.map { (rank: (sortKey($0.address), $0.uid), member: $0) }
+            .sorted { $0.rank < $1.rank }.map(\.member)
         let subsets = subsets(truncated(all))
         var document: JSON =
             existing?.json ?? [

@@ -11,7 +11,7 @@ package enum FlowSchemaController: Controller {
         switch change.key.resource {
         case .flowSchemas: return [change.key]
         case .priorityLevelConfigurations where change.old == nil || change.new == nil:
-            return state.keys(.flowSchemas)
+            return state.keys(.flowSchemas, referringTo: change.key)
         default: return []
         }
     }

@@ -21,7 +21,10 @@ package enum GarbageController: Controller {
         if let old = change.old, change.new == nil || change.new?.uid != old.uid {
             keys += state.dependents(ofUID: old.uid)
         }
-        if let new = change.new, new.isBeingDeleted, isFinalizing(new) {
+        // The owner's status changes with each dependent that goes, which is no news to the others.
+        if let new = change.new, isFinalizing(new),
+            change.old?.isBeingDeleted != true || change.old?.finalizers != new.finalizers
+        {
             keys += state.dependents(ofUID: new.uid)
         }
         for owner in change.old?.owners ?? [] {
@@ -132,7 +135,7 @@ package enum GarbageController: Controller {
                 .release(record, from: lost.map(\.uid)), why: "some of its owners are gone")
             return
         }
-        let dependents = state.dependents(ofUID: record.uid).compactMap { state.record($0) }
+        let dependents = state.records(state.dependents(ofUID: record.uid))
         var propagation = PropagationPolicy.background
         if isAwaited, !dependents.isEmpty {
             propagation = .foreground

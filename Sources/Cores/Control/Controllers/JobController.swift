@@ -11,6 +11,22 @@ package enum JobController: Controller {
     static let component = "job-controller"
     static let finalizer = "batch.kubernetes.io/job-tracking"
     static let nameLabel = "batch.kubernetes.io/job-name"
+    private static let uidLabel: String = "batch.kubernetes.io/controller-uid"
+
+    /// A Job may have a hundred thousand Pods that succeeded, so it finds the others apart.
+    static func topics(of pod: PodRecord) -> [ObjectIndex.Topic] {
+        var topics: [ObjectIndex.Topic] = []
+        let isTracked: Bool = pod.finalizers.contains(finalizer)
+        if isTracked, let name = pod.labels[nameLabel] {
+            topics.append(.tracked(by: ObjectKey(.jobs, namespace: pod.key.namespace, name: name)))
+        }
+        if pod.job != nil, let owner = pod.controllerUID,
+            isTracked || !pod.isFinished || pod.hasFailed || pod.labels[uidLabel] != owner
+        {
+            topics.append(.unsettled(ofJob: owner))
+        }
+        return topics
+    }
 
     package static func keys(
         affectedBy change: ObjectChange, in state: ClusterState
@@ -35,7 +51,7 @@ package enum JobController: Controller {
     ) -> Reconciliation {
         var result = Reconciliation()
         letGo(key, in: state, &result)
-        guard let job = state.record(key) else { return result }
+        guard let job = state.record(key)?.keepingDocument() else { return result }
         let manager = job.spec["managedBy"]?.string ?? "kubernetes.io/job-controller"
         guard manager == "kubernetes.io/job-controller" else {
             result.explanation = "\(manager) takes care of it"
@@ -44,10 +60,14 @@ package enum JobController: Controller {
         }
         let selector = job.podSelector
         guard !selector.isEmpty else { return .refused("its selector is empty") }
-        let owned = state.pods(controlledBy: job.uid)
+        // With another selector, a Pod that is settled could still lose the labels that it needs.
+        let isUsual: Bool = selector.json == ["matchLabels": [uidLabel: .string(job.uid)]]
+        let owned: [PodRecord] =
+            isUsual
+            ? state.pods(under: .unsettled(ofJob: job.uid)) : state.pods(controlledBy: job.uid)
         if !job.isBeingDeleted { settle(job, selector, owned, in: state, &result) }
         guard result.proposals.isEmpty else { return result }
-        let pods = owned.filter { selector.matches($0.labels) }.map(\.withDocument)
+        let pods = owned.filter { selector.matches($0.labels) }
         var work = JobWork(job, pods, in: state, context)
         if job.isBeingDeleted || work.isOver {
             work.releaseAll(&result)
@@ -72,10 +92,8 @@ package enum JobController: Controller {
                     ]),
                 why: "its labels no longer match")
         }
-        for record in state.unmanaged(.pods, inNamespace: job.key.namespace) {
-            guard let pod = state.pod(record.key), state.isActive(pod),
-                selector.matches(pod.labels)
-            else { continue }
+        for record in state.orphans(.pods, for: job) {
+            guard let pod = state.pod(record.key), state.isActive(pod) else { continue }
             result.propose(
                 .patchMetadata(
                     pod.key, uid: pod.uid,
@@ -107,10 +125,7 @@ package enum JobController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ result: inout Reconciliation
     ) {
         let job = state.record(key)
-        let labels = [(nameLabel, key.name)]
-        for pod in state.pods(withLabels: labels, inNamespace: key.namespace) {
-            guard let record = state.record(pod.key), record.finalizers.contains(finalizer)
-            else { continue }
+        for record in state.records(state.index[.tracked(by: key)]) {
             if let controller = record.controller {
                 guard controller.kind == "Job", controller.name == key.name,
                     controller.uid != job?.uid

@@ -101,13 +101,7 @@ extension JobWork {
         guard job.spec["template"]?["spec"]?["restartPolicy"]?.string == "OnFailure" else {
             return false
         }
-        let restarts = active.reduce(Int64(0)) { sum, pod in
-            ["containerStatuses", "initContainerStatuses"].reduce(sum) { sum, list in
-                (pod.record.pod.status[list]?.array ?? []).reduce(sum) {
-                    $0 + ($1["restartCount"]?.integer ?? 0)
-                }
-            }
-        }
+        let restarts: Int64 = active.reduce(0) { $0 + ($1.record.job?.restarts ?? 0) }
         return limit == 0 ? restarts > 0 : restarts >= Int64(limit)
     }
 
@@ -162,7 +156,7 @@ extension JobWork {
         let waitsForEnd = job.spec["podReplacementPolicy"]?.string == "Failed"
         let missing = -surplus - (waitsForEnd ? terminating.count : 0)
         guard missing > 0 else { return }
-        if limitPerIndex == nil, let pause = pause(after: pods) {
+        if limitPerIndex == nil, let pause = pause(ofIndex: nil) {
             return result.requeue(after: pause)
         }
         let limit = context.refusals > 0 ? 1 : context.configuration.burstMax
@@ -175,7 +169,7 @@ extension JobWork {
         let taken = JobIndexes(completed.runs + failedIndexes.runs + busy)
         // A number that waits keeps its place.
         for index in taken.missing(below: completions ?? 0, atMost: min(missing, limit)) {
-            if limitPerIndex != nil, let pause = pause(after: pods.filter { $0.index == index }) {
+            if limitPerIndex != nil, let pause = pause(ofIndex: index) {
                 result.requeue(after: pause)
                 continue
             }
@@ -216,9 +210,16 @@ extension JobWork {
     }
 
     /// How long the next Pod waits for the failures since the last success: 10 s, 20 s … 10 min.
-    private func pause(after pods: [JobPod]) -> Span? {
-        let ended = pods.filter { $0.phase == "Failed" || $0.phase == "Succeeded" }
-            .map { (end: $0.end(context.wall), hasFailed: $0.phase == "Failed") }
+    private func pause(ofIndex index: Int?) -> Span? {
+        // Successes can only shorten a pause, so they are looked up only if there is one.
+        guard pause(after: pods, ofIndex: index) != nil else { return nil }
+        let all: [PodRecord] = state.pods(controlledBy: job.uid)
+        return pause(after: all.map(JobPod.init), ofIndex: index)
+    }
+
+    private func pause(after pods: [JobPod], ofIndex index: Int?) -> Span? {
+        let ended = pods.filter { $0.record.isFinished && (index == nil || $0.index == index) }
+            .map { (end: $0.end(context.wall), hasFailed: $0.record.hasFailed) }
             .sorted { $0.end > $1.end }
         let failures = ended.prefix { $0.hasFailed }
         guard let last = failures.first else { return nil }

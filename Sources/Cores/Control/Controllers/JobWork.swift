@@ -7,6 +7,7 @@ struct JobWork {
     let job: ObjectRecord
     let state: ClusterState
     let context: ControlContext
+    /// Those that have succeeded and are counted may be missing.
     let pods: [JobPod]
     let completions: Int?
     let parallelism: Int
@@ -36,9 +37,7 @@ struct JobWork {
         self.job = job
         self.state = state
         self.context = context
-        self.pods = pods.map { pod in
-            JobPod(pod, finalizers: state.record(pod.key)?.finalizers ?? [])
-        }
+        self.pods = pods.map(JobPod.init)
         let spec = job.spec
         completions = spec["completions"]?.integer.map { Int(clamping: max(0, $0)) }
         parallelism = Int(clamping: max(0, spec["parallelism"]?.integer ?? 1))
@@ -65,11 +64,8 @@ struct JobWork {
     }
 
     private func hasFailed(_ pod: JobPod) -> Bool {
-        switch pod.phase {
-        case "Failed": true
-        case "Succeeded": false
-        default: isFailing || (!waitsForEnd && pod.record.isBeingDeleted)
-        }
+        guard !pod.record.isFinished else { return pod.record.hasFailed }
+        return isFailing || (!waitsForEnd && pod.record.isBeingDeleted)
     }
 
     /// Whether an Indexed Job has a use for the Pod.
@@ -94,7 +90,7 @@ struct JobWork {
         for pod in pods where pod.isTracked {
             let uid = pod.record.uid
             guard !known.contains(uid), !knownBad.contains(uid) else { continue }
-            if pod.phase == "Succeeded" {
+            if pod.hasSucceeded {
                 countSuccess(of: pod)
             } else if hasFailed(pod) {
                 countFailure(of: pod, policy)
@@ -119,12 +115,12 @@ struct JobWork {
     private mutating func countFailure(of pod: JobPod, _ policy: JobFailurePolicy) {
         guard !isIndexed || hasNumber(pod) else { return counted.append(pod) }
         let judged: JobFailurePolicy.Verdict =
-            pod.phase == "Failed" ? policy.judge(pod.record) : .count
+            pod.record.hasFailed ? policy.judge(pod.record) : .count
         if case .failJob(let why) = judged, verdict == nil { verdict = why }
         guard judged != .ignore else { return counted.append(pod) }
         endedBadly.append(pod.record.uid)
         // The number of a Pod that was stopped with the Job has not failed.
-        guard let limitPerIndex, let index = pod.index, !isFailing || pod.phase == "Failed"
+        guard let limitPerIndex, let index = pod.index, !isFailing || pod.record.hasFailed
         else { return }
         if judged == .failIndex || pod.earlierFailures >= limitPerIndex {
             failedIndexes.insert(index)
@@ -147,7 +143,7 @@ struct JobWork {
     var totalFailed: Int { failed + endedBadly.count }
     var hasUncounted: Bool {
         !endedWell.isEmpty || !endedBadly.isEmpty
-            || pods.contains { $0.isTracked && ($0.phase == "Succeeded" || hasFailed($0)) }
+            || pods.contains { $0.isTracked && ($0.hasSucceeded || hasFailed($0)) }
     }
     var failureVerdict: String? { verdict }
 

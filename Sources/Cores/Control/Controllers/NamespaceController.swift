@@ -18,7 +18,7 @@ package enum NamespaceController: Controller {
         if change.key.resource == .apiServices {
             // Whoever waits for a server need not wait for one that is gone.
             guard change.new == nil else { return [] }
-            return state.keys(.namespaces).filter { state.record($0)?.isBeingDeleted ?? false }
+            return Array(state.index[.beingDeleted(.init(.namespaces))])
         }
         guard !change.key.namespace.isEmpty,
             change.new == nil || change.old == nil
@@ -39,8 +39,8 @@ package enum NamespaceController: Controller {
             result.requeue(after: delay - age)
             return result
         }
-        let content = state.keys(inNamespace: key.name).compactMap { state.record($0) }
-        let pods = content.filter { $0.key.resource == .pods }
+        let content: NamespaceContent = NamespaceContent(of: key.name, in: state)
+        let pods: SortedSet<ObjectKey> = state.keys(.pods, inNamespace: key.name)
         let finalizers = namespace.spec["finalizers"].strings
         var others = ForeignContent()
         if pods.isEmpty, finalizers.contains(finalizer) {
@@ -53,9 +53,9 @@ package enum NamespaceController: Controller {
         ).json
         result.proposeStatus(status, of: namespace, why: "it is being deleted")
         guard result.proposals.isEmpty else { return result }
-        result.delete(
-            pods.isEmpty ? content : pods, why: "its namespace is being deleted", in: state,
-            context)
+        for type in content.types where type.left > 0 && (pods.isEmpty || type.resource == .pods) {
+            result.delete(type.keys, why: "its namespace is being deleted", in: state, context)
+        }
         if content.isEmpty, others.isGone, finalizers.contains(finalizer) {
             var document = namespace.json
             document[path: ["spec", "finalizers"]] = .array(
@@ -67,6 +67,26 @@ package enum NamespaceController: Controller {
         }
         return result
     }
+}
+
+/// What remains in a namespace, found without a visit to each object.
+private struct NamespaceContent {
+    /// `left` counts those that are not being deleted.
+    let types: [(resource: Resource, keys: SortedSet<ObjectKey>, left: Int)]
+    let finalizers: [String]
+
+    init(of namespace: String, in state: ClusterState) {
+        types = state.resources.compactMap { resource in
+            let keys: SortedSet<ObjectKey> = state.keys(resource, inNamespace: namespace)
+            guard !keys.isEmpty else { return nil }
+            let leaving: Int = state.index[.beingDeleted(.init(resource, namespace))].count
+            return (resource, keys, keys.count - leaving)
+        }
+        finalizers = state.records(state.index[.finalized(in: namespace)]).flatMap(\.finalizers)
+    }
+
+    var isEmpty: Bool { types.isEmpty }
+    var count: Int { types.reduce(0) { $0 + $1.keys.count } }
 }
 
 /// What the status of a namespace tells of its deletion (`status_condition_utils.go`).
@@ -81,7 +101,7 @@ private struct NamespaceConditions {
     var json: JSON { list.json }
 
     init(
-        _ namespace: ObjectRecord, _ content: [ObjectRecord], _ others: ForeignContent,
+        _ namespace: ObjectRecord, _ content: NamespaceContent, _ others: ForeignContent,
         _ context: ControlContext, _ result: inout Reconciliation
     ) {
         list = ConditionList(namespace.status["conditions"], now: context.wall)
@@ -95,12 +115,12 @@ private struct NamespaceConditions {
         noteRefusals(content, others, context)
         note(
             "NamespaceContentRemaining", "SomeResourcesRemain", "Some resources are remaining: ",
-            Self.count(content.map { "\($0.key.resource.plural).\($0.key.resource.group) has" }),
+            content.types.map { ("\($0.resource.plural).\($0.resource.group) has", $0.keys.count) },
             orElse: ("ContentRemoved", "All content successfully removed"))
         note(
             "NamespaceFinalizersRemaining", "SomeFinalizersRemain",
             "Some content in the namespace has finalizers remaining: ",
-            Self.count(content.flatMap(\.finalizers).map { "\($0) in" }),
+            Dictionary(grouping: content.finalizers) { $0 }.map { ("\($0) in", $1.count) },
             orElse: ("ContentHasNoFinalizers", "All content-preserving finalizers finished"))
     }
 
@@ -114,10 +134,10 @@ private struct NamespaceConditions {
 
     /// A refusal is told until everything is being deleted: in between others may succeed.
     private mutating func noteRefusals(
-        _ content: [ObjectRecord], _ others: ForeignContent, _ context: ControlContext
+        _ content: NamespaceContent, _ others: ForeignContent, _ context: ControlContext
     ) {
         let type = "NamespaceDeletionContentFailure"
-        let left = content.count { !$0.isBeingDeleted }
+        let left = content.types.reduce(0) { $0 + $1.left }
         let isRefused = left > 0 && context.refusals > 0 && list[type] != nil
         if let refusal = isRefused ? context.refusal : others.refusal {
             set(type, "ContentDeletionFailed",
@@ -129,15 +149,11 @@ private struct NamespaceConditions {
     }
 
     private mutating func note(
-        _ type: String, _ reason: String, _ message: String, _ counts: [String],
+        _ type: String, _ reason: String, _ message: String, _ counts: [(String, Int)],
         orElse success: (reason: String, message: String)
     ) {
         guard !counts.isEmpty else { return set(type, success.reason, success.message) }
-        set(type, reason, message + counts.joined(separator: ", "), isFailure: true)
-    }
-
-    private static func count(_ names: [String]) -> [String] {
-        let counts = Dictionary(grouping: names) { $0 }.mapValues(\.count)
-        return counts.map { "\($0.key) \($0.value) resource instances" }.sorted()
+        let parts: [String] = counts.map { "\($0) \($1) resource instances" }.sorted()
+        set(type, reason, message + parts.joined(separator: ", "), isFailure: true)
     }
 }

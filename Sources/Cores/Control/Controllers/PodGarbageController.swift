@@ -109,31 +109,40 @@ package enum PodGarbageController: Controller {
             .patchStatus(pod.key, uid: pod.uid, status), why: "nobody will tell how it ended")
     }
 
-    /// Evicted Pods go first, then the oldest (`byEvictionAndCreationTimestamp`).
     private static func collectTerminated(
         in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         let limit = context.configuration.terminatedPodsMax
-        guard limit > 0, state.pods.count > limit else { return .nothing }
-        let finished = state.pods.values.filter {
-            $0.isFinished && !$0.isBeingDeleted && !state.isDeletionUnderWay(uid: $0.uid)
-        }
-        guard finished.count > limit else { return .nothing }
-        // Whether a Pod was evicted stands in its document, which is read once for each.
-        let entries = finished.map { pod in
-            (pod, pod.pod.status["reason"]?.string == "Evicted" ? 0 : 1)
-        }
-        let order = entries.sorted { left, right in
-            (left.1, left.0.createdAt, left.0.key) < (right.1, right.0.createdAt, right.0.key)
-        }.map(\.0)
         var result = Reconciliation()
-        let surplus = order.prefix(finished.count - limit)
-        for pod in surplus.prefix(context.configuration.burstMax) {
+        guard limit > 0, case let surplus = state.endedPods.count - limit, surplus > 0
+        else { return result }
+        for pod in state.endedPods.prefix(surplus).lazy.map(\.pod)
+        where !state.isDeletionUnderWay(uid: pod.uid) {
+            guard result.proposals.count < context.configuration.burstMax else {
+                result.requeue(after: .zero)
+                break
+            }
             result.propose(
                 .delete(pod.key, uid: pod.uid, gracePeriodSeconds: 0),
                 why: "more Pods have ended than are kept")
         }
-        if surplus.count > context.configuration.burstMax { result.requeue(after: .zero) }
         return result
     }
+}
+
+/// Evicted Pods go first, then the oldest (`byEvictionAndCreationTimestamp`).
+struct EndedPod: Comparable, Sendable {
+    let pod: PodRecord
+
+    /// Nil for a Pod that has not ended, or is being deleted.
+    init?(_ pod: PodRecord) {
+        guard pod.isFinished, !pod.isBeingDeleted else { return nil }
+        self.pod = pod
+    }
+
+    private var rank: (Int, WallTime, ObjectKey) { (pod.isEvicted ? 0 : 1, pod.createdAt, pod.key) }
+
+    static func < (left: EndedPod, right: EndedPod) -> Bool { left.rank < right.rank }
+
+    static func == (left: EndedPod, right: EndedPod) -> Bool { left.rank == right.rank }
 }

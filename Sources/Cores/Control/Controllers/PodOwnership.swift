@@ -14,7 +14,8 @@ enum PodOwnership {
         accepts: (PodRecord) -> Bool = { _ in true },
         manage: (ObjectRecord, _ members: [PodRecord], inout Reconciliation) -> Void
     ) -> Reconciliation {
-        guard let owner = state.record(key), countsToTheEnd || !owner.isBeingDeleted
+        guard let owner = state.record(key)?.keepingDocument(),
+            countsToTheEnd || !owner.isBeingDeleted
         else { return .nothing }
         let selector = owner.podSelector
         guard !selector.isEmpty else { return .refused("its selector is empty") }
@@ -38,9 +39,8 @@ enum PodOwnership {
             result.propose(
                 .release(record, from: [owner.uid]), why: "its labels no longer match")
         }
-        for record in state.unmanaged(.pods, inNamespace: owner.key.namespace) {
-            guard let pod = state.pod(record.key), !state.isDeparting(pod),
-                selector.matches(pod.labels), accepts(pod)
+        for record in state.orphans(.pods, for: owner) {
+            guard let pod = state.pod(record.key), !state.isDeparting(pod), accepts(pod)
             else { continue }
             result.propose(
                 .adopt(record, by: owner), why: "its labels match and nobody controls it")

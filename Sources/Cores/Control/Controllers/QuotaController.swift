@@ -14,54 +14,31 @@ package enum QuotaController: Controller {
     ) -> [ObjectKey] {
         let resource = change.key.resource
         if resource == .resourceQuotas { return [change.key] }
-        guard !change.key.namespace.isEmpty else { return [] }
-        let quotas = state.records(.resourceQuotas, inNamespace: change.key.namespace)
-        guard !quotas.isEmpty,
-            begins(change) || change.old.map(Share.init) != change.new.map(Share.init)
-        else { return [] }
-        return quotas.filter { record in
-            ResourceQuota(record.json).hard.names.contains {
-                QuotaUsage.resources(behind: $0, among: [resource]).contains(resource)
-            }
-        }.map(\.key)
-    }
-
-    /// Whether the time runs from now on in which a Pod must end.
-    private static func begins(_ change: ObjectChange) -> Bool {
-        guard change.key.resource == .pods, let old = change.old, let new = change.new
-        else { return false }
-        return !old.isBeingDeleted && new.isBeingDeleted
-    }
-
-    /// What an object takes, and what may change by which quotas' scopes find it.
-    private struct Share: Equatable {
-        private let usage: ResourceList
-        private let hasDeadline: Bool
-        private let attributesClasses: [String]
-
-        init(_ record: ObjectRecord) {
-            let document = record.json
-            usage = QuotaUsage.usage(of: document, record.key.resource)
-            hasDeadline = document["spec"]?["activeDeadlineSeconds"] != nil
-            attributesClasses = AttributesClasses.names(in: document)
+        // A quota without a tally is in the queue already.
+        return state.keys(.resourceQuotas, inNamespace: change.key.namespace).filter {
+            state.tallies[$0]?.counts(resource) ?? false
         }
     }
 
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let record = state.record(key), !record.isBeingDeleted else { return .nothing }
-        let quota = ResourceQuota(record.json)
-        let status = quota.status(state.resources, at: context.wall) { resource in
-            state.records(resource, inNamespace: key.namespace).map(\.json)
-        }
+        guard let record = state.record(key), !record.isBeingDeleted, let tally = state.tallies[key]
+        else { return .nothing }
         var result = Reconciliation()
-        for pod in state.records(.pods, inNamespace: key.namespace) where pod.isBeingDeleted {
-            guard let due = Pod(pod.json).overdueTime, due > context.wall else { continue }
-            result.requeue(after: due - context.wall)
+        var overdue: [PodRecord] = []
+        for pod in state.pods(under: .beingDeleted(.init(.pods, key.namespace))) {
+            guard let due = pod.overdueTime else { continue }
+            if due > context.wall {
+                result.requeue(after: due - context.wall)
+            } else {
+                overdue.append(pod)
+            }
         }
+        let used: ResourceList = tally.used(without: overdue, at: context.wall)
         result.proposeStatus(
-            status, of: record, why: "what the namespace uses, or may use, has changed")
+            ["hard": record.spec["hard"] ?? [:], "used": used.json], of: record,
+            why: "what the namespace uses, or may use, has changed")
         return result
     }
 }

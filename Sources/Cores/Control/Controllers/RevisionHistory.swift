@@ -18,14 +18,16 @@ struct RevisionHistory {
     init(of owner: ObjectRecord, hashLabel: String, in state: ClusterState) {
         self.owner = owner
         self.hashLabel = hashLabel
-        let selector = owner.podSelector
-        let all = state.records(.controllerRevisions, inNamespace: owner.key.namespace)
-            .filter { !$0.isBeingDeleted && !state.isDeletionUnderWay(uid: $0.uid) }
-        revisions = all.filter { $0.controller?.uid == owner.uid }.sorted {
+        func stays(_ revision: ObjectRecord) -> Bool {
+            !revision.isBeingDeleted && !state.isDeletionUnderWay(uid: revision.uid)
+                && revision.key.namespace == owner.key.namespace
+        }
+        let owned: [ObjectRecord] = state.records(.controllerRevisions, controlledBy: owner.uid)
+        revisions = owned.filter(stays).sorted {
             let (left, right) = (Self.number(of: $0), Self.number(of: $1))
             return left != right ? left < right : $0.key < $1.key
         }
-        orphans = all.filter { $0.controller == nil && selector.matches($0.labels) }
+        orphans = state.orphans(.controllerRevisions, for: owner).filter(stays)
     }
 
     /// Below the highest that there is, whatever somebody wrote, so that there is a next one.

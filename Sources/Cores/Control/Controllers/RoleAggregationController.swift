@@ -9,21 +9,22 @@ package enum RoleAggregationController: Controller {
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
         guard change.key.resource == .clusterRoles else { return [] }
-        return state.records(.clusterRoles).filter { $0.json["aggregationRule"] != nil }
-            .map(\.key)
+        return [change.key]
+            + [change.old, change.new].compactMap { $0?.labels }
+            .flatMap { state.keys(.clusterRoles, selecting: $0) }
     }
 
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard let role = state.record(key), !role.isBeingDeleted,
-            let selectors = role.json["aggregationRule"]?["clusterRoleSelectors"]?.array
+            role.json["aggregationRule"]?["clusterRoleSelectors"]?.array != nil
         else { return .nothing }
-        let matchers = selectors.map(LabelSelector.init)
+        let parts: [ObjectRecord] = role.selectors
+            .flatMap { state.records(.clusterRoles, selectedBy: $0) }.sorted { $0.key < $1.key }
         var rules: [JSON] = []
         var seen: Set<[UInt8]> = []
-        for part in state.records(.clusterRoles) where part.key != key {
-            guard matchers.contains(where: { $0.matches(part.labels) }) else { continue }
+        for part in parts where part.key != key {
             for rule in part.json["rules"]?.array ?? [] where seen.insert(rule.bytes).inserted {
                 rules.append(rule)
             }

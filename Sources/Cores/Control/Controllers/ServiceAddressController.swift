@@ -98,7 +98,7 @@ package enum ServiceAddressController: Controller {
     }
 
     private static func leavingBlocks(in state: ClusterState) -> [ObjectKey] {
-        state.records(.serviceCIDRs).filter(\.isBeingDeleted).map(\.key)
+        Array(state.index[.beingDeleted(.init(.serviceCIDRs))])
     }
 
     private static func networks(of block: ObjectRecord) -> [IPv4Network] {

@@ -147,7 +147,7 @@ struct StatefulPlan {
     /// they are made together.
     private var mayRefuseClaims: Bool {
         [Resource.resourceQuotas, .limitRanges].contains {
-            !state.records($0, inNamespace: set.key.namespace).isEmpty
+            !state.keys($0, inNamespace: set.key.namespace).isEmpty
         }
     }
 

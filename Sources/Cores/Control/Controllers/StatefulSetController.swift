@@ -21,7 +21,13 @@ package enum StatefulSetController: Controller {
             return state.keepers(of: change, .statefulSets)
         // A Pod waits until the claim of its predecessor is gone.
         case .persistentVolumeClaims where change.new == nil:
-            return state.records(.statefulSets, inNamespace: change.key.namespace).map(\.key)
+            // It is named TEMPLATE-SET-ORDINAL, and the first two may contain dashes.
+            let parts: [Substring] = change.key.name.splitBytes(
+                separator: "-", omittingEmptySubsequences: false)
+            return parts.indices.dropFirst().dropLast().map { first in
+                let name: String = parts[first...].dropLast().joined(separator: "-")
+                return ObjectKey(.statefulSets, namespace: change.key.namespace, name: name)
+            }
         default: return []
         }
     }

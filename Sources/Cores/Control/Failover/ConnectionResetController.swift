@@ -85,7 +85,7 @@ package enum ConnectionResetController: Controller {
             verdict.clients = verdict.servers.subtracting(keptClients)
             // Another node's host ports see all of these Pods under their node's address.
             if keptClients.isEmpty {
-                verdict.clientPorts = Set(state.pods.values.lazy.flatMap(tcpHostPorts))
+                verdict.clientPorts = Set(state.pods(under: .withHostPorts).flatMap(tcpHostPorts))
             }
         }
         verdict.servers.subtract(keptServers)

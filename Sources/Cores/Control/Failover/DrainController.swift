@@ -24,8 +24,7 @@ package enum DrainController: Controller {
         else { return .nothing }
         let isNeeded: Bool =
             state.mayAwaitReplacement(pod)
-            && state.services(selecting: pod.labels, inNamespace: key.namespace)
-                .contains { !hasReadyPod($0, in: state) }
+            && state.services(selecting: pod).contains { !hasReadyPod($0, in: state) }
         var result: Reconciliation = Reconciliation()
         if isNeeded { result.requeue(after: recheckPeriod) }
         guard isNeeded != pod.pod.awaitsReplacement else { return result }
@@ -44,8 +43,7 @@ package enum DrainController: Controller {
     }
 
     private static func hasReadyPod(_ service: ObjectKey, in state: ClusterState) -> Bool {
-        let selector: [(String, String)] = state.record(service)?.selector ?? []
-        return state.pods(withLabels: selector, inNamespace: service.namespace).contains {
+        state.pods(behind: service).contains {
             $0.isReady && state.isActive($0) && !state.isMachineLost($0.nodeName ?? "")
         }
     }

@@ -95,9 +95,8 @@ enum Respread {
     }
 
     private static func mayDisrupt(_ pod: PodRecord, in state: ClusterState) -> Bool {
-        state.records(.podDisruptionBudgets, inNamespace: pod.key.namespace).allSatisfy {
-            !DisruptionController.selects($0, pod.labels)
-                || $0.status["disruptionsAllowed"]?.integer ?? 0 > 0
+        state.budgets(selecting: pod).allSatisfy {
+            $0.status["disruptionsAllowed"]?.integer ?? 0 > 0
         }
     }
 

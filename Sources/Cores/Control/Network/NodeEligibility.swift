@@ -23,12 +23,10 @@ enum NodeEligibility {
 
     /// The nodes with a ready Pod of the Service; nil if others can serve it too.
     static func localNodes(of service: ExposedService, in state: ClusterState) -> Set<String?>? {
-        guard service.keepsExternalTraffic, let selector = state.record(service.key)?.selector,
-            !selector.isEmpty
+        guard service.keepsExternalTraffic, state.record(service.key)?.selectors.isEmpty == false
         else { return nil }
         return Set(
-            state.pods(withLabels: selector, inNamespace: service.namespace)
-                .filter { $0.isReady && !$0.isFinished }.map(\.nodeName))
+            state.pods(behind: service.key).filter { $0.isReady && !$0.isFinished }.map(\.nodeName))
     }
 
     static func remedy(for node: Node) -> String {

@@ -47,7 +47,7 @@ struct AffinityRules {
                 look(at: other, on: node, from: pod, own, state, 1)
             }
         }
-        for other in state.podsWithAffinity where !other.isFinished {
+        for other in state.podsWithAffinity(for: pod) {
             guard let name = state.node(of: other, before: pod),
                 let node = state.node(named: name),
                 let terms = other.affinity
@@ -61,14 +61,8 @@ struct AffinityRules {
         of own: AffinityTerms, from home: String, in state: ClusterState
     ) -> [PodRecord] {
         var found: [ObjectKey: PodRecord] = [:]
-        for term in own.required + own.requiredAway + own.preferred + own.preferredAway {
-            guard term.namespaceSelector == nil else { return Array(state.pods.values) }
-            guard let selector = term.selector else { continue }
-            for namespace in term.namespaces.isEmpty ? [home] : Set(term.namespaces) {
-                for pod in state.pods(selectedBy: selector, inNamespace: namespace) {
-                    found[pod.key] = pod
-                }
-            }
+        for term in own.all {
+            for pod in term.candidates(from: home, in: state) { found[pod.key] = pod }
         }
         return Array(found.values)
     }

@@ -94,10 +94,10 @@ struct CapacityRule {
         guard let storage = ClassRecord.of(claim, in: state),
             state.csiDriver(named: storage.provisioner).reportsCapacity
         else { return nil }
-        places = state.records(.csiStorageCapacities).map { CSIStorageCapacity($0.json) }
+        places = state.records(state.keys(.csiStorageCapacities, referringTo: storage.record.key))
+            .map { CSIStorageCapacity($0.json) }
             .filter { capacity in
-                capacity.className == storage.name
-                    && capacity.volumeSizeMax.map { $0 >= claim.request } ?? false
+                capacity.volumeSizeMax.map { $0 >= claim.request } ?? false
             }.compactMap(\.nodeTopology)
     }
 

@@ -12,12 +12,24 @@ package enum Scheduler: Controller {
     package static let name = "default-scheduler"
 
     /// Higher priority first, then the older Pod.
-    static func arrange(_ keys: [ObjectKey], in state: ClusterState) -> [ObjectKey] {
-        let entries = keys.map { key -> (Int64, WallTime, ObjectKey) in
-            let pod = state.pod(key)
-            return (-(pod?.priority ?? 0), pod?.createdAt ?? WallTime(seconds: 0), key)
+    struct Rank: Comparable, Sendable {
+        let priority: Int64
+        private let createdAt: WallTime
+        let key: ObjectKey
+
+        init(_ key: ObjectKey, _ pod: PodRecord?) {
+            priority = pod?.priority ?? 0
+            createdAt = pod?.createdAt ?? WallTime(seconds: 0)
+            self.key = key
         }
-        return entries.sorted { $0 < $1 }.map(\.2)
+
+        static func < (left: Rank, right: Rank) -> Bool {
+            (right.priority, left.createdAt, left.key) < (left.priority, right.createdAt, right.key)
+        }
+    }
+
+    static func arrange(_ keys: [ObjectKey], in state: ClusterState) -> [ObjectKey] {
+        keys.map { Rank($0, state.pod($0)) }.sorted().map(\.key)
     }
 
     package static func keys(
@@ -28,7 +40,7 @@ package enum Scheduler: Controller {
             if change.new != nil, state.isWaiting(change.key), !renounces(change, in: state) {
                 return isOnlyStatus(change, in: state) ? [] : [change.key]
             }
-            return makesRoom(change, in: state) ? state.parkedPods : []
+            return pendingPods(concernedByPod: change, in: state)
         case .nodes:
             let old = change.old.map { NodeRecord($0) }
             let new = change.new.map { NodeRecord($0) }
@@ -39,9 +51,9 @@ package enum Scheduler: Controller {
             return old.labels != new.labels ? state.parkedPods : []
         case .persistentVolumeClaims, .persistentVolumes, .storageClasses, .csiDrivers,
             .csiStorageCapacities:
-            return waitingPods(concernedBy: change, in: state)
+            return pendingPods(concernedByStorage: change, in: state)
         case .volumeAttachments:
-            return change.new == nil ? waitingPods(concernedBy: change, in: state) : []
+            return change.new == nil ? pendingPods(concernedByStorage: change, in: state) : []
         case .csiNodes: return state.parkedPods
         case .events:
             return change.new == nil ? waitingPod(of: change.key, in: state) : []
@@ -70,19 +82,6 @@ package enum Scheduler: Controller {
         else { return false }
         return old.labels == new.labels
             && change.oldPod?.generation == state.pod(change.key)?.generation
-    }
-
-    /// A Pod that ended, is gone from its Node or asks for other resources there, or whose labels
-    /// changed what others may do.
-    private static func makesRoom(_ change: ObjectChange, in state: ClusterState) -> Bool {
-        guard change.old != nil else { return change.new != nil && !state.isWaiting(change.key) }
-        guard let before = change.oldPod else { return false }
-        guard change.new != nil, let after = state.pod(change.key) else {
-            return before.nodeName != nil || before.nominatedNode != nil
-        }
-        return before.isFinished != after.isFinished || before.labels != after.labels
-            || before.nodeName != after.nodeName || before.nominatedNode != after.nominatedNode
-            || before.requests != after.requests
     }
 
     package static func reconcile(
@@ -204,6 +203,7 @@ package enum Scheduler: Controller {
             message = explain.message(reason)
         }
         var result = Reconciliation.refused(message)
+        result.lacksRoom = !explain.candidates.isEmpty
         var news: JSON = [:]
         if let condition = condition(of: pod, message, context) { news["conditions"] = [condition] }
         // Others need not leave free what nobody will make room for.

@@ -82,12 +82,12 @@ extension SpreadRules {
             }
             return counts
         }
-        let labels = state.services(selecting: pod.labels, inNamespace: pod.key.namespace)
-            .flatMap { state.record($0)?.selector ?? [] }
-        guard !labels.isEmpty else { return nil }
+        let selectors: [LabelSelector] = state.records(state.services(selecting: pod))
+            .flatMap(\.selectors)
+        guard let first = selectors.first else { return nil }
         var counts: [String: Int] = [:]
-        for other in state.pods(withLabels: labels, inNamespace: pod.key.namespace)
-        where state.isActive(other) {
+        for other in state.pods(selectedBy: first, inNamespace: pod.key.namespace)
+        where state.isActive(other) && selectors.allSatisfy({ $0.matches(other.labels) }) {
             if let node = state.node(of: other, before: pod) { counts[node, default: 0] += 1 }
         }
         return counts

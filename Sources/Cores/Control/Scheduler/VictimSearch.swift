@@ -37,7 +37,7 @@ struct VictimSearch {
     /// that can, those first whose going would break a budget, the more important before the
     /// less. Pods that leave already do not count.
     mutating func run() -> Outcome {
-        guard state.ledger(node.name).hasPods(below: pod.priority) else {
+        guard state.ledger(node.name).lowestPriority ?? .max < pod.priority else {
             let reason = "No preemption victims found for incoming pod"
             return .refused([Explain.Refusal(reason, isResolvable: true)])
         }
@@ -89,15 +89,16 @@ struct VictimSearch {
     /// Splits Pods by whether a PodDisruptionBudget lets them go, each taking one of what its
     /// budgets allow (`filterPodsWithPDBViolation`).
     private func divide(_ pods: [PodRecord]) -> (protected: [PodRecord], free: [PodRecord]) {
-        var budgets = Set(pods.map(\.key.namespace)).sorted().flatMap { namespace in
-            state.records(.podDisruptionBudgets, inNamespace: namespace).map(Budget.init)
-        }
+        var budgets: [ObjectKey: Budget] = [:]
         var (protected, free): ([PodRecord], [PodRecord]) = ([], [])
         for pod in pods {
             var isFree = true
-            for index in budgets.indices where budgets[index].covers(pod) {
-                budgets[index].allowed -= 1
-                if budgets[index].allowed < 0 { isFree = false }
+            for record in state.budgets(selecting: pod) {
+                var budget: Budget = budgets[record.key] ?? Budget(record)
+                guard budget.covers(pod) else { continue }
+                budget.allowed -= 1
+                if budget.allowed < 0 { isFree = false }
+                budgets[record.key] = budget
             }
             if isFree { free.append(pod) } else { protected.append(pod) }
         }
@@ -105,26 +106,21 @@ struct VictimSearch {
     }
 
     private struct Budget {
-        private let namespace: String
-        /// Nil or empty: it covers nothing.
-        private let selector: LabelSelector?
+        /// One with an empty selector covers nothing here.
+        private let isSelective: Bool
         /// Pods whose eviction is already taken off what is allowed.
         private let disrupted: Set<String>
         var allowed: Int64
 
         init(_ record: ObjectRecord) {
             let json = record.json
-            namespace = record.key.namespace
-            selector = json["spec"]?["selector"].map { LabelSelector($0) }
+            isSelective = record.selectors.contains { !$0.isEmpty }
             disrupted = Set(json["status"]?["disruptedPods"]?.object?.map { $0.name } ?? [])
             allowed = json["status"]?["disruptionsAllowed"]?.integer ?? 0
         }
 
         func covers(_ pod: PodRecord) -> Bool {
-            guard let selector, !selector.isEmpty, pod.key.namespace == namespace,
-                !pod.labels.isEmpty, !disrupted.contains(pod.key.name)
-            else { return false }
-            return selector.matches(pod.labels)
+            isSelective && !pod.labels.isEmpty && !disrupted.contains(pod.key.name)
         }
     }
 }

@@ -41,7 +41,8 @@ struct VolumeRules {
         for claim in open { capacities[claim.key] = CapacityRule(for: claim, in: state) }
         open.sort { ($0.request, $0.key) < ($1.request, $1.key) }
         guard !open.isEmpty else { return }
-        free = state.volumes(for: nil).sorted { ($0.capacity, $0.key) < ($1.capacity, $1.key) }
+        free = Set(open.map { $0.className ?? "" }).flatMap(state.freeVolumes)
+            .sorted { ($0.capacity, $0.key) < ($1.capacity, $1.key) }
     }
 
     /// Why the Pod cannot have the claim, whether it has a volume or not (`podHasPVCs`).
@@ -183,25 +184,5 @@ struct VolumeRules {
                 why: "a Pod that uses it is to run there")
         }
         return result
-    }
-}
-
-extension Scheduler {
-    /// Pods that wait and that a change of a claim or of what provides volumes may concern.
-    static func waitingPods(
-        concernedBy change: ObjectChange, in state: ClusterState
-    ) -> [ObjectKey] {
-        var named: Set<ObjectKey>?
-        if change.key.resource == .persistentVolumeClaims {
-            named = [change.key]
-        } else if change.key.resource == .persistentVolumes,
-            let claim = change.record.flatMap({ VolumeRecord($0).claim })
-        {
-            named = [claim]
-        }
-        return state.parkedPods.filter { key in
-            guard let claims = state.pod(key)?.claims else { return false }
-            return named.map { claims.contains(where: $0.contains) } ?? !claims.isEmpty
-        }
     }
 }

@@ -30,6 +30,8 @@ struct AffinityTerms: Sendable {
     let requiredAway: [Term]
     let preferredAway: [Term]
 
+    var all: [Term] { required + preferred + requiredAway + preferredAway }
+
     /// Every Pod of the cluster is held against each selector.
     private static let bytesMax = 16 * 1_024
 
@@ -69,6 +71,14 @@ struct AffinityTerms: Sendable {
 }
 
 extension AffinityTerms.Term {
+    /// At least the Pods that the term of a Pod in namespace `home` means, in no order.
+    func candidates(from home: String, in state: ClusterState) -> [PodRecord] {
+        guard let selector else { return [] }
+        var places: Set<String> = namespaces.isEmpty ? [home] : Set(namespaces)
+        if namespaceSelector != nil, let all = state.keysByType[.pods] { places = Set(all.keys) }
+        return places.flatMap { state.pods(selectedBy: selector, inNamespace: $0) }
+    }
+
     /// Whether the term of a Pod in namespace `home` means another Pod.
     func means(_ pod: PodRecord, from home: String, in state: ClusterState) -> Bool {
         guard let selector, selector.matches(pod.labels) else { return false }

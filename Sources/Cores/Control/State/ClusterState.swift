@@ -20,28 +20,24 @@ package struct ClusterState: Sendable {
     private(set) var leaseHolders: LeaseHolders = LeaseHolders()
 
     /// All keys, by type and namespace.
-    private var keys: [Resource: [String: Set<ObjectKey>]] = [:]
-    /// Pods and ReplicaSets that no controller manages.
-    private var unmanaged: [Scope: Set<ObjectKey>] = [:]
-    private var podsByLabel: [ScopedLabel: Set<ObjectKey>] = [:]
-    /// Services by the first member of their selector.
-    private var servicesBySelector: [ScopedLabel: Set<ObjectKey>] = [:]
+    private(set) var keysByType: [Resource: [String: SortedSet<ObjectKey>]] = [:]
+    private(set) var index: ObjectIndex = ObjectIndex()
+    /// The UIDs that objects name as owners, and that no object has.
+    private(set) var missingOwners: Set<String> = []
+    /// The Pods that have ended and are not being deleted, in the order of their collection.
+    private(set) var endedPods: SortedSet<EndedPod> = SortedSet()
+    /// For the ResourceQuotas that this leader has reconciled.
+    private(set) var tallies: [ObjectKey: QuotaTally] = [:]
     /// Services that are reached from outside, or still have the load balancer's condition.
     private(set) var exposedServices: Set<ObjectKey> = []
-    private var podsByClaim: [ObjectKey: Set<ObjectKey>] = [:]
-    /// PersistentVolumes by the claim that they are for; those that are free under nil.
-    private var volumesByClaim: [ObjectKey?: Set<ObjectKey>] = [:]
     /// PersistentVolumes by ``CSIVolume/name``.
     private(set) var csiVolumesByName: [String: Set<ObjectKey>] = [:]
     private(set) var attachmentsByNode: [String: Set<ObjectKey>] = [:]
-    /// Claims that are not bound yet.
-    private var unbound: Set<ObjectKey> = []
-    private var keysByOwner: [String: Set<ObjectKey>] = [:]
     private var recordByUID: [String: ObjectRecord] = [:]
     /// CustomResourceDefinitions by the group of their resources and by name.
     private var definitions: [String: [String: DefinitionRecord]] = [:]
-    /// The APIServices of other servers, by the Services of these.
-    private var apiServices: [ObjectKey: Set<ObjectKey>] = [:]
+    /// The APIServices whose group versions other servers serve.
+    private(set) var remoteAPIServices: SortedSet<ObjectKey> = SortedSet()
     /// Pods that name no Node and are not finished or going.
     private var waiting: Set<ObjectKey> = []
     /// Those of them that are not in the scheduler's queue. A change that may let Pods fit names
@@ -52,7 +48,6 @@ package struct ClusterState: Sendable {
     /// The same Nodes by Pod.
     private var nominations: [ObjectKey: String] = [:]
 
-    private var choosy: Set<ObjectKey> = []
     /// The documents of Pods that came to wait in this step, which the scheduler looks at next, and
     /// of Events that came in it.
     private var fresh: [ObjectKey: JSON] = [:]
@@ -74,29 +69,6 @@ package struct ClusterState: Sendable {
     var now = Instant.zero
     /// When each Node was seen to become Ready, or to stop being so.
     private(set) var readinessChanges: [String: Instant] = [:]
-
-    /// A type within a namespace.
-    private struct Scope: Hashable {
-        let resource: Resource
-        let namespace: String
-
-        init(_ key: ObjectKey) {
-            resource = key.resource
-            namespace = key.namespace
-        }
-
-        init(_ resource: Resource, _ namespace: String) {
-            self.resource = resource
-            self.namespace = namespace
-        }
-    }
-
-    /// A label of an object, or a label that a selector asks for, within a namespace.
-    private struct ScopedLabel: Hashable {
-        let namespace: String
-        let name: String
-        let value: String
-    }
 
     package init(isTolerationConfigured: Bool = false) {
         self.isTolerationConfigured = isTolerationConfigured
@@ -137,123 +109,18 @@ extension ClusterState {
 
     package func pod(_ key: ObjectKey) -> PodRecord? { pods[key] }
 
-    /// All objects of a type, in the order of their keys.
-    package func records(_ resource: Resource) -> [ObjectRecord] {
-        keys(resource).compactMap { objects[$0] }
-    }
-
-    /// The types of which there are objects, in order.
-    package var resources: [Resource] { keys.keys.sorted() }
-
-    package func keys(_ resource: Resource) -> [ObjectKey] {
-        (keys[resource] ?? [:]).values.flatMap { $0 }.sorted()
-    }
-
-    /// In an order that is the same on every node.
-    var allKeys: [ObjectKey] {
-        keys.sorted { $0.key < $1.key }.flatMap { _, namespaces in
-            namespaces.sorted { $0.key < $1.key }.flatMap { $0.value.sorted() }
-        }
-    }
-
-    /// All objects in a namespace, of any type.
-    package func keys(inNamespace namespace: String) -> [ObjectKey] {
-        keys.values.flatMap { $0[namespace] ?? [] }.sorted()
-    }
-
-    /// Objects of a type in a namespace.
-    package func records(_ resource: Resource, inNamespace namespace: String) -> [ObjectRecord] {
-        (keys[resource]?[namespace] ?? []).sorted().compactMap { objects[$0] }
-    }
-
-    /// Pods or ReplicaSets in a namespace that no controller manages.
-    func unmanaged(_ resource: Resource, inNamespace namespace: String) -> [ObjectRecord] {
-        (unmanaged[Scope(resource, namespace)] ?? []).sorted().compactMap { objects[$0] }
-    }
-
-    /// Pods with all these labels; none when there are no labels.
-    func pods(withLabels labels: [(String, String)], inNamespace namespace: String) -> [PodRecord] {
-        let sets = labels.map { label in
-            podsByLabel[
-                ScopedLabel(namespace: namespace, name: label.0, value: label.1), default: []]
-        }
-        guard let fewest = sets.min(by: { $0.count < $1.count }) else { return [] }
-        return fewest.sorted().compactMap { pods[$0] }.filter { pod in
-            labels.allSatisfy { pod.labels[$0.0] == $0.1 }
-        }
-    }
-
-    /// Pods with a volume that is the claim's.
-    func pods(using claim: ObjectKey) -> [PodRecord] {
-        (podsByClaim[claim] ?? []).sorted().compactMap { pods[$0] }
-    }
-
-    /// The volumes that are for the claim; for nil, those that are free.
-    func volumes(for claim: ObjectKey?) -> [VolumeRecord] {
-        (volumesByClaim[claim] ?? []).sorted().compactMap { objects[$0] }.map(VolumeRecord.init)
-    }
-
-    var unboundClaims: [ObjectKey] { unbound.sorted() }
-
-    /// Services in a namespace whose selector these labels satisfy.
-    func services(
-        selecting labels: [String: String], inNamespace namespace: String
-    ) -> [ObjectKey] {
-        var keys: Set<ObjectKey> = []
-        for (name, value) in labels {
-            let label = ScopedLabel(namespace: namespace, name: name, value: value)
-            for key in servicesBySelector[label] ?? [] {
-                let selector = objects[key]?.selector ?? []
-                if selector.allSatisfy({ labels[$0.0] == $0.1 }) { keys.insert(key) }
-            }
-        }
-        return keys.sorted()
-    }
-
     package func node(named name: String) -> NodeRecord? { nodes[name] }
 
     /// All Nodes by name.
     package var sortedNodes: [NodeRecord] { nodeTable.nodes }
-
-    /// Objects that name this UID among their owners.
-    package func dependents(ofUID uid: String) -> [ObjectKey] {
-        (keysByOwner[uid] ?? []).sorted()
-    }
-
-    /// Objects that name owners which are not there.
-    var bereft: [ObjectKey] {
-        keysByOwner.filter { recordByUID[$0.key] == nil }.values.flatMap { $0 }.sorted()
-    }
 
     /// The CustomResourceDefinitions of a group, in the order of their names.
     func definitions(inGroup group: String) -> [DefinitionRecord] {
         (definitions[group] ?? [:]).values.sorted { $0.key < $1.key }
     }
 
-    /// The APIServices whose server is behind a Service.
-    func apiServices(behind service: ObjectKey) -> [ObjectKey] {
-        apiServices.isEmpty ? [] : (apiServices[service] ?? []).sorted()
-    }
-
-    /// All APIServices whose group versions other servers serve.
-    var remoteAPIServices: [ObjectKey] {
-        apiServices.isEmpty ? [] : apiServices.values.joined().sorted()
-    }
-
     func definition(_ key: ObjectKey) -> DefinitionRecord? {
         definitions[CustomResource.names(ofDefinition: key.name).group]?[key.name]
-    }
-
-    /// The objects of a type that this UID controls.
-    func records(_ resource: Resource, controlledBy uid: String) -> [ObjectRecord] {
-        dependents(ofUID: uid).compactMap { objects[$0] }.filter {
-            $0.key.resource == resource && $0.controller?.uid == uid
-        }
-    }
-
-    /// Pods that this UID controls.
-    package func pods(controlledBy uid: String) -> [PodRecord] {
-        dependents(ofUID: uid).compactMap { pods[$0] }.filter { $0.controllerUID == uid }
     }
 
     package func pods(onNode name: String) -> [PodRecord] {
@@ -284,13 +151,14 @@ extension ClusterState {
     /// Pods that wait for a Node and are not in the scheduler's queue.
     var parkedPods: [ObjectKey] { parked.sorted() }
 
+    var hasParkedPods: Bool { !parked.isEmpty }
+
+    func isParked(_ key: ObjectKey) -> Bool { parked.contains(key) }
+
     var hasNominees: Bool { !nominees.isEmpty }
 
     /// The Nodes that keep room for a Pod, in no order.
     var nominatedNodes: some Sequence<String> { nominees.keys }
-
-    /// Pods with wishes about the Pods near them, in no order.
-    var podsWithAffinity: [PodRecord] { choosy.compactMap { pods[$0] } }
 
     package func isWaiting(_ key: ObjectKey) -> Bool { waiting.contains(key) }
 
@@ -345,7 +213,7 @@ extension ClusterState {
     mutating func apply(_ key: ObjectKey, _ object: StoredObject) -> ObjectChange? {
         let old = objects[key]
         let record = ObjectRecord(key, object) { owner in
-            old ?? owner.flatMap { keysByOwner[$0.uid]?.first }.flatMap { objects[$0] }
+            old ?? owner.flatMap { dependents(ofUID: $0.uid).first }.flatMap { objects[$0] }
         }
         if let old, old.uid == record.uid, record.resourceVersion <= old.resourceVersion {
             return nil
@@ -356,6 +224,7 @@ extension ClusterState {
         index(record, object)
         let change = ObjectChange(key: key, old: old, new: record, oldPod: oldPod)
         failover.follow(change, pods[key])
+        updateTallies(change, object.json)
         leaseHolders.follow(change, at: now)
         if key.resource == .nodes, let old, Node(old.json).isReady != Node(record.json).isReady {
             readinessChanges[key.name] = now
@@ -376,21 +245,36 @@ extension ClusterState {
         assumed[key] = nil
         let change = ObjectChange(key: key, old: old, new: nil, oldPod: oldPod)
         failover.follow(change, nil)
+        updateTallies(change, nil)
         leaseHolders.follow(change, at: now)
         return change
     }
 
+    /// Counts a quota's namespace unless that is done. A standby, which reconciles nothing, is
+    /// spared it.
+    mutating func beginTally(of key: ObjectKey) {
+        guard tallies[key] == nil, let quota = objects[key] else { return }
+        tallies[key] = QuotaTally(of: quota, in: self)
+    }
+
+    private mutating func updateTallies(_ change: ObjectChange, _ document: JSON?) {
+        guard !tallies.isEmpty else { return }
+        if tallies[change.key]?.isFor(change.new) == false { tallies[change.key] = nil }
+        for quota in keys(.resourceQuotas, inNamespace: change.key.namespace) {
+            tallies[quota]?.follow(change, document)
+        }
+    }
+
     private mutating func index(_ record: ObjectRecord, _ object: StoredObject) {
         let key = record.key
-        keys[key.resource, default: [:]][key.namespace, default: []].insert(key)
-        for owner in record.owners { keysByOwner[owner.uid, default: []].insert(key) }
-        if record.controller == nil, key.resource == .pods || key.resource == .replicaSets {
-            unmanaged[Scope(key), default: []].insert(key)
-        }
-        if let label = selectorLabel(of: record) {
-            servicesBySelector[label, default: []].insert(key)
-        }
+        keysByType[key.resource, default: [:]][key.namespace, default: SortedSet()].insert(key)
+        index.insert(key, under: record.topics)
+        for selector in record.selectors { index.insert(key, selecting: selector, in: .init(key)) }
         recordByUID[record.uid] = record
+        missingOwners.remove(record.uid)
+        for owner in record.owners where recordByUID[owner.uid] == nil {
+            missingOwners.insert(owner.uid)
+        }
         switch key.resource {
         case .pods: indexPod(record, Pod(object.json))
         case .nodes:
@@ -398,20 +282,15 @@ extension ClusterState {
             nodes[key.name] = node
             nodeTable.set(node, load(of: node))
         case .persistentVolumes:
-            volumesByClaim[VolumeRecord(record).claim, default: []].insert(key)
             if let volume = CSIVolume(VolumeRecord(record)) {
                 csiVolumesByName[volume.name, default: []].insert(key)
             }
         case .volumeAttachments:
             attachmentsByNode[VolumeAttachment(record.json).nodeName, default: []].insert(key)
-        case .persistentVolumeClaims where !ClaimRecord(record).isBound: unbound.insert(key)
         case .customResourceDefinitions:
             let definition = DefinitionRecord(key, object.json)
             definitions[definition.group, default: [:]][key.name] = definition
-        case .apiServices:
-            if let served = RemoteGroupVersion(apiService: object.json) {
-                apiServices[served.service, default: []].insert(key)
-            }
+        case .apiServices where !record.references.isEmpty: remoteAPIServices.insert(key)
         case .events: fresh[key] = object.json
         case .services:
             let service: ExposedService = ExposedService(object.json)
@@ -424,9 +303,9 @@ extension ClusterState {
         let key = record.key
         let pod = PodRecord(record, document)
         pods[key] = pod
-        for claim in pod.claims { podsByClaim[claim, default: []].insert(key) }
-        for label in scopedLabels(of: pod) { podsByLabel[label, default: []].insert(key) }
-        if pod.affinity != nil { choosy.insert(key) }
+        index.insert(key, under: pod.topics)
+        for (selector, scope) in pod.selectors { index.insert(key, selecting: selector, in: scope) }
+        if let ended = EndedPod(pod) { endedPods.insert(ended) }
         if pod.isBeingDeleted { departing.remove(pod.uid) }
         if pod.nodeName != nil || assumed[key]?.uid != pod.uid { assumed[key] = nil }
         enter(pod)
@@ -446,51 +325,39 @@ extension ClusterState {
 
     private mutating func unindex(_ record: ObjectRecord) {
         let key = record.key
-        Self.remove(key, from: &keys[key.resource, default: [:]], at: key.namespace)
-        Self.remove(key, from: &unmanaged, at: Scope(key))
-        if let label = selectorLabel(of: record) {
-            Self.remove(key, from: &servicesBySelector, at: label)
+        keysByType[key.resource]?[key.namespace]?.remove(key)
+        if keysByType[key.resource]?[key.namespace]?.isEmpty == true {
+            keysByType[key.resource]?[key.namespace] = nil
         }
-        for owner in record.owners { Self.remove(key, from: &keysByOwner, at: owner.uid) }
-        if recordByUID[record.uid]?.key == key { recordByUID[record.uid] = nil }
+        index.remove(key, from: record.topics)
+        for selector in record.selectors { index.remove(key, selecting: selector, in: .init(key)) }
+        if recordByUID[record.uid]?.key == key {
+            recordByUID[record.uid] = nil
+            if !dependents(ofUID: record.uid).isEmpty { missingOwners.insert(record.uid) }
+        }
+        for owner in record.owners where dependents(ofUID: owner.uid).isEmpty {
+            missingOwners.remove(owner.uid)
+        }
         switch key.resource {
         case .nodes: nodes[key.name] = nil
         case .services: exposedServices.remove(key)
         case .persistentVolumes:
-            Self.remove(key, from: &volumesByClaim, at: VolumeRecord(record).claim)
             if let volume = CSIVolume(VolumeRecord(record)) {
                 Self.remove(key, from: &csiVolumesByName, at: volume.name)
             }
         case .volumeAttachments:
             Self.remove(key, from: &attachmentsByNode, at: VolumeAttachment(record.json).nodeName)
-        case .persistentVolumeClaims: unbound.remove(key)
         case .customResourceDefinitions:
             definitions[CustomResource.names(ofDefinition: key.name).group]?[key.name] = nil
-        case .apiServices:
-            if let served = RemoteGroupVersion(apiService: record.json) {
-                Self.remove(key, from: &apiServices, at: served.service)
-            }
+        case .apiServices: remoteAPIServices.remove(key)
         default: break
         }
         fresh[key] = nil
         guard let pod = pods.removeValue(forKey: key) else { return }
-        for claim in pod.claims { Self.remove(key, from: &podsByClaim, at: claim) }
-        for label in scopedLabels(of: pod) { Self.remove(key, from: &podsByLabel, at: label) }
-        choosy.remove(key)
+        index.remove(key, from: pod.topics)
+        for (selector, scope) in pod.selectors { index.remove(key, selecting: selector, in: scope) }
+        if let ended = EndedPod(pod) { endedPods.remove(ended) }
         leave(pod)
-    }
-
-    private func scopedLabels(of pod: PodRecord) -> [ScopedLabel] {
-        pod.labels.map {
-            ScopedLabel(namespace: pod.key.namespace, name: $0.key, value: $0.value)
-        }
-    }
-
-    private func selectorLabel(of record: ObjectRecord) -> ScopedLabel? {
-        guard record.key.resource == .services else { return nil }
-        return record.selector.first.map {
-            ScopedLabel(namespace: record.key.namespace, name: $0.0, value: $0.1)
-        }
     }
 
     /// Counts the Pod on its Node, or among those that wait for one.
@@ -584,6 +451,4 @@ extension ClusterState {
             ObjectChange(key: key, old: $0, new: $0, oldPod: pods[key])
         }
     }
-
-    package func isAssumed(_ key: ObjectKey) -> Bool { assumed[key] != nil }
 }

@@ -1,3 +1,4 @@
+import Base
 package import JSON
 package import Objects
 
@@ -10,6 +11,12 @@ package final class ObjectRecord: Sendable {
     package let owners: [OwnerReference]
     package let finalizers: [String]
     package let labels: [String: String]
+    let generation: Int64
+    let createdAt: WallTime
+    /// The label selectors by which it finds other objects, except for a Pod's.
+    let selectors: [LabelSelector]
+    /// The objects whose changes must find this one.
+    let references: [ObjectKey]
     private let body: Body
 
     private enum Body: Sendable {
@@ -43,9 +50,27 @@ package final class ObjectRecord: Sendable {
         self.owners = Self.shared(owners, with: sibling?.owners)
         finalizers = metadata.finalizers
         labels = Self.shared(metadata.labels, with: sibling?.labels)
+        generation = metadata.json["generation"]?.integer ?? 0
+        createdAt = metadata.creationTimestamp ?? WallTime(seconds: 0)
+        selectors = Self.selectors(in: object.json, key.resource)
+        references = Self.references(in: object.json, of: key)
         body =
             Self.keptAsValues.contains(key.resource)
             ? .value(Self.withoutManagers(object.json)) : .text(object.text)
+    }
+
+    /// The same with its document kept, for who looks at it more than once.
+    func keepingDocument() -> ObjectRecord {
+        if case .text = body { ObjectRecord(self, json) } else { self }
+    }
+
+    private init(_ other: ObjectRecord, _ document: JSON) {
+        (key, uid, resourceVersion) = (other.key, other.uid, other.resourceVersion)
+        (owners, finalizers, labels) = (other.owners, other.finalizers, other.labels)
+        (generation, createdAt) = (other.generation, other.createdAt)
+        (selectors, references) = (other.selectors, other.references)
+        isBeingDeleted = other.isBeingDeleted
+        body = .value(document)
     }
 
     private static func shared<Value: Equatable>(_ value: Value, with other: Value?) -> Value {
@@ -70,13 +95,6 @@ package final class ObjectRecord: Sendable {
     }
 
     package var metadata: ObjectMeta { ObjectMeta(json["metadata"] ?? [:]) }
-    /// `spec.selector` of a Service, empty when it has none or no endpoints of its own.
-    var selector: [(String, String)] {
-        guard json["spec"]?["type"]?.string != "ExternalName",
-            let members = json["spec"]?["selector"]?.object
-        else { return [] }
-        return members.map { ($0.name, $0.value.string ?? "") }
-    }
 
     package var controller: OwnerReference? { owners.first(where: \.isController) }
 }

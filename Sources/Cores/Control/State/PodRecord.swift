@@ -15,15 +15,17 @@ package final class PodRecord: Sendable {
     package let isFinished: Bool
     /// Its phase is Running.
     let isRunning: Bool
+    /// Its phase is Failed.
+    let hasFailed: Bool
+    /// Its kubelet has evicted it.
+    let isEvicted: Bool
+    let hasSpreadConstraints: Bool
     package let isReady: Bool
     package let requests: ResourceVector
     package let hostPorts: [HostPort]
     /// What Services need of it.
     let endpoint: PodEndpoint
     package let priority: Int64
-    package let createdAt: WallTime
-    /// Counts the changes of what is wished for.
-    let generation: Int64
     package let readySince: WallTime?
     /// Since when somebody other than its kubelet has been about to end it.
     let disruptedSince: WallTime?
@@ -36,6 +38,10 @@ package final class PodRecord: Sendable {
     let replaces: String?
     let mobility: Mobility?
     let failover: FailoverFields
+    /// From when on it takes nothing of a quota, if it is being deleted.
+    let overdueTime: WallTime?
+    /// Nil unless a Job controls it.
+    let job: JobPod.Fields?
     /// Which of its tolerations look like those that admission adds.
     let defaultTolerations: DefaultTolerations
 
@@ -61,6 +67,11 @@ package final class PodRecord: Sendable {
         nominatedNode = pod.status["nominatedNodeName"]?.string
         isFinished = pod.isFinished
         isRunning = pod.phase == "Running"
+        hasFailed = pod.phase == "Failed"
+        isEvicted = pod.status["reason"]?.string == "Evicted"
+        hasSpreadConstraints = pod.spec["topologySpreadConstraints"]?.array?.isEmpty == false
+        overdueTime = record.isBeingDeleted ? pod.overdueTime : nil
+        job = record.controller?.kind == Resource.jobs.kind ? JobPod.Fields(pod) : nil
         let ready = pod.condition("Ready")
         isReady = ready?.isTrue ?? false
         requests = ResourceVector(requestsOf: pod)
@@ -74,8 +85,6 @@ package final class PodRecord: Sendable {
         claims = ClaimRecord.keys(of: pod)
         hasEphemeralClaims = pod.volumes.contains { $0["ephemeral"] != nil }
         priority = pod.spec["priority"]?.integer ?? 0
-        createdAt = pod.metadata.creationTimestamp ?? WallTime(seconds: 0)
-        generation = pod.json["metadata"]?["generation"]?.integer ?? 0
         readySince = isReady ? ready?.transitionTime : nil
         let disruption = pod.condition("DisruptionTarget")
         let isDisrupted =
@@ -88,6 +97,10 @@ package final class PodRecord: Sendable {
     package var labels: [String: String] { record.labels }
     package var isBeingDeleted: Bool { record.isBeingDeleted }
     var controller: OwnerReference? { record.controller }
+    var finalizers: [String] { record.finalizers }
+    package var createdAt: WallTime { record.createdAt }
+    /// Counts the changes of what is wished for.
+    var generation: Int64 { record.generation }
 
     /// The whole document, read anew each time unless it is kept.
     package var pod: Pod { document ?? Pod(record.json) }
@@ -117,8 +130,9 @@ package final class PodRecord: Sendable {
         claims = other.claims
         hasEphemeralClaims = other.hasEphemeralClaims
         priority = other.priority
-        createdAt = other.createdAt
-        generation = other.generation
+        (hasFailed, isEvicted) = (other.hasFailed, other.isEvicted)
+        hasSpreadConstraints = other.hasSpreadConstraints
+        (overdueTime, job) = (other.overdueTime, other.job)
         readySince = other.readySince
         disruptedSince = other.disruptedSince
     }
@@ -147,7 +161,7 @@ package final class PodRecord: Sendable {
 }
 
 /// Where a Pod is reached, for the Services that select it.
-struct PodEndpoint: Sendable {
+struct PodEndpoint: Sendable, Equatable {
     /// A port of a container that Services may call by its name.
     struct NamedPort: Hashable, Sendable {
         let name: String
@@ -216,7 +230,7 @@ package struct NodeLedger: Sendable {
 
     package init() {}
 
-    func hasPods(below priority: Int64) -> Bool { countByPriority.keys.contains { $0 < priority } }
+    var lowestPriority: Int64? { countByPriority.keys.min() }
 
     package var isEmpty: Bool { pods.isEmpty }
 

@@ -16,11 +16,16 @@ package enum ClaimController: Controller {
         switch change.key.resource {
         case .persistentVolumeClaims: return [change.key]
         case .persistentVolumes:
-            let old = change.old.flatMap { VolumeRecord($0).claim }
-            let new = change.new.flatMap { VolumeRecord($0).claim }
+            let (old, new): (VolumeRecord?, VolumeRecord?) =
+                (change.old.map(VolumeRecord.init), change.new.map(VolumeRecord.init))
+            var keys: [ObjectKey] = [old?.claim, new?.claim].compactMap { $0 }
+            keys += state.keys(.persistentVolumeClaims, referringTo: change.key)
             // One that is free, or gone, changes what the claims that wait can have.
-            return [old, new].compactMap { $0 } + (new == nil ? state.unboundClaims : [])
-        case .storageClasses: return state.unboundClaims
+            guard new?.claim == nil, let volume = new ?? old else { return keys }
+            return keys
+                + state.unboundClaims(ofClass: volume.className)
+                .filter { state.claim($0).map(volume.satisfies) ?? false }
+        case .storageClasses: return state.unboundClaims(mayHaveClass: change.key.name)
         case .pods:
             // A claim that waits says for whom.
             return change.old == nil ? state.pod(change.key)?.claims ?? [] : []

@@ -11,7 +11,7 @@ package enum StorageProtectionController: Controller {
         switch change.key.resource {
         case .volumeAttributesClasses: return [change.key]
         case .persistentVolumes, .persistentVolumeClaims:
-            let classes = change.old.map(attributesClasses) ?? []
+            let classes = change.old?.references ?? []
             return [change.key]
                 + classes.filter { state.record($0)?.isBeingDeleted ?? false }
         case .pods:
@@ -54,19 +54,14 @@ package enum StorageProtectionController: Controller {
             }
         case .persistentVolumes: VolumeRecord(record).phase == "Bound"
         default:
-            (state.records(.persistentVolumes) + state.records(.persistentVolumeClaims))
-                .contains { attributesClasses(of: $0).contains(record.key) }
+            [Resource.persistentVolumes, .persistentVolumeClaims].contains {
+                !state.index[.referring($0, to: record.key)].isEmpty
+            }
         }
     }
 
     /// Whether only finalizers keep a Pod. One may be waiting for the claims that it owns.
     private static func isShutDown(_ pod: PodRecord) -> Bool {
         pod.isBeingDeleted && pod.pod.metadata.deletionGracePeriodSeconds == 0
-    }
-
-    private static func attributesClasses(of record: ObjectRecord) -> [ObjectKey] {
-        AttributesClasses.names(in: record.json).map {
-            ObjectKey(.volumeAttributesClasses, name: $0)
-        }
     }
 }

@@ -9,6 +9,20 @@ extension ObjectRecord {
         let old = json["metadata"]?["annotations"]?["volume.beta.kubernetes.io/storage-class"]
         return old?.string ?? spec["storageClassName"]?.string
     }
+
+    /// A volume refers to its claim, or to its class while it is free. An unbound claim refers to
+    /// its class, and to the volume that it asks for. The class may have an empty name.
+    var storageReferences: [ObjectKey] {
+        var storageClass: ObjectKey { ObjectKey(.storageClasses, name: storageClassName ?? "") }
+        switch key.resource {
+        case .persistentVolumes: return [VolumeRecord(self).claim ?? storageClass]
+        case .persistentVolumeClaims where !ClaimRecord(self).isBound:
+            let volume: String = ClaimRecord(self).volumeName
+            return [storageClass]
+                + (volume.isEmpty ? [] : [ObjectKey(.persistentVolumes, name: volume)])
+        default: return []
+        }
+    }
 }
 
 /// A view of `v1.PersistentVolumeClaim`.
@@ -187,6 +201,10 @@ struct ClassRecord {
     var waitsForConsumer: Bool {
         record.json["volumeBindingMode"]?.string == "WaitForFirstConsumer"
     }
+    var isMarkedAsDefault: Bool {
+        let annotations: [String: String] = record.metadata.annotations
+        return [Self.isDefault, Self.wasDefault].contains { annotations[$0] == "true" }
+    }
     var makesVolumes: Bool { provisioner != "kubernetes.io/no-provisioner" }
 
     /// Whether volumes may be made for the Node (`allowedTopologies`).
@@ -216,16 +234,32 @@ struct ClassRecord {
 
     /// The newest of those that are marked as such.
     static func chosenByDefault(in state: ClusterState) -> ClassRecord? {
-        state.records(.storageClasses).filter { record in
-            let annotations = record.metadata.annotations
-            return !record.isBeingDeleted
-                && [isDefault, wasDefault].contains { annotations[$0] == "true" }
-        }.max { ($0.createdAt, $1.key) < ($1.createdAt, $0.key) }.map(ClassRecord.init)
+        state.records(state.index[.defaultClasses]).filter { !$0.isBeingDeleted }
+            .max { ($0.createdAt, $1.key) < ($1.createdAt, $0.key) }.map(ClassRecord.init)
     }
 }
 
 extension ClusterState {
     func claim(_ key: ObjectKey) -> ClaimRecord? { record(key).map(ClaimRecord.init) }
+
+    /// The volumes that are for the claim.
+    func volumes(for claim: ObjectKey) -> [VolumeRecord] {
+        records(keys(.persistentVolumes, referringTo: claim)).map(VolumeRecord.init)
+    }
+
+    func freeVolumes(ofClass name: String) -> [VolumeRecord] {
+        records(keys(.persistentVolumes, referringTo: ObjectKey(.storageClasses, name: name)))
+            .map(VolumeRecord.init)
+    }
+
+    func unboundClaims(ofClass name: String) -> [ObjectKey] {
+        keys(.persistentVolumeClaims, referringTo: ObjectKey(.storageClasses, name: name))
+    }
+
+    /// Those without a class get the default one, which may be this.
+    func unboundClaims(mayHaveClass name: String) -> [ObjectKey] {
+        unboundClaims(ofClass: name) + unboundClaims(ofClass: "")
+    }
 
     /// The volume that a claim names, or that is reserved for it and does.
     func volume(of claim: ClaimRecord) -> VolumeRecord? {
@@ -242,7 +276,7 @@ extension ClusterState {
     /// Without a Node, volumes that can do less than others come before them.
     func freeVolume(for claim: ClaimRecord, on node: NodeRecord?) -> VolumeRecord? {
         func modes(_ volume: VolumeRecord) -> Int { node == nil ? volume.accessModes.count : 0 }
-        return volumes(for: nil).filter { volume in
+        return freeVolumes(ofClass: claim.className ?? "").filter { volume in
             volume.satisfies(claim) && (node.map { volume.isReachable(from: $0) } ?? true)
         }.min { (modes($0), $0.capacity, $0.key) < (modes($1), $1.capacity, $1.key) }
     }
