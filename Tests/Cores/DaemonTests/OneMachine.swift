@@ -249,7 +249,7 @@ struct OneMachine {
     @discardableResult
     mutating func request(
         _ method: APIRequest.Method, _ path: String, query: String = "", body: String = "",
-        isUpgrade: Bool = false, as name: String? = nil
+        contentType: String = "application/json", isUpgrade: Bool = false, as name: String? = nil
     ) -> Ticket {
         let ticket = tickets.next()
         var user = UserInfo.system("kubernetes-admin")
@@ -259,7 +259,7 @@ struct OneMachine {
             .request(
                 ticket,
                 APIRequest(
-                    method, path, query: query, contentType: "application/json",
+                    method, path, query: query, contentType: contentType,
                     body: Array(body.utf8), credential: .user(user), isUpgrade: isUpgrade)))
         return ticket
     }
