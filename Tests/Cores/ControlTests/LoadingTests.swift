@@ -89,8 +89,8 @@ import Testing
         core.step(.started, at: .zero, into: &out)
         core.step(.loaded([(key, object)]), at: .zero, into: &out)
         let record = try #require(core.state.record(key))
-        #expect(record.json == object.json)
-        #expect(core.state.pod(key)?.pod.json == object.json)
+        #expect(record.parse() == object.json)
+        #expect(core.state.pod(key)?.parse().json == object.json)
         #expect(record.resourceVersion == 7)
     }
 

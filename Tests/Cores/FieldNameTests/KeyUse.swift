@@ -14,6 +14,7 @@ struct KeyUse {
     /// Properties hold the field of their name; variables may also hold a container's part.
     private static let variables: [String: String] = [
         "spec": "spec|containers", "status": "status|containerStatuses", "metadata": "metadata",
+        "parseSpec": "spec", "parseStatus": "status",
         "labels": "labels", "annotations": "annotations", "data": "data",
     ]
     /// Tokens that may stand between a field and the keys of its members.
@@ -42,7 +43,8 @@ struct KeyUse {
             case "[", "(", "{":
                 let kind = kind(at: index, texts, isAttached: token.isAttached)
                 let parent = kind == .path ? open[top].parent : kind == .keyList ? nil : field
-                open.append(Bracket(kind: kind, parent: parent))
+                let isParse = ["parseSpec", "parseStatus"].contains(texts[index - 1])
+                open.append(Bracket(kind: kind, parent: parent, result: isParse ? field : nil))
                 let isWrapper = token.text == "(" && links.contains(texts[index - 1])
                 if kind != .collection, !isWrapper { field = nil }
             case "]" where top > 0, ")" where top > 0, "}" where top > 0:

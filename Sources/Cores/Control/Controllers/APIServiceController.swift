@@ -49,8 +49,8 @@ package enum APIServiceController: Controller {
                     .delete(key, uid: record.uid), why: "no custom resource has that version")
                 return result
             }
-            if record.json["spec"] != wanted["spec"] {
-                var document = record.json
+            if record.parse()["spec"] != wanted["spec"] {
+                var document = record.parse()
                 document["spec"] = wanted["spec"]
                 result.propose(.update(.apiServices, document), why: "it is kept as it was made")
                 return result
@@ -85,7 +85,7 @@ package enum APIServiceController: Controller {
         _ record: ObjectRecord, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         var result = Reconciliation()
-        let document = record.json
+        let document = record.parse()
         let finding: Finding
         if let served = RemoteGroupVersion(apiService: document) {
             guard let found = find(served, record.key, in: state, context, &result) else {
@@ -102,7 +102,7 @@ package enum APIServiceController: Controller {
         conditions.set(
             "Available", finding.isAvailable ? "True" : "False", reason: finding.reason,
             message: finding.message, renewing: isNews)
-        var status = record.status
+        var status = record.parseStatus()
         status["conditions"] = conditions.json
         result.proposeStatus(status, of: record, why: "its server was looked for")
         return result
@@ -138,11 +138,11 @@ package enum APIServiceController: Controller {
         guard let service = state.record(served.service) else {
             throw Finding(reason: "ServiceNotFound", message: "\(place) is not present")
         }
-        guard service.spec["type"]?.string != "ExternalName" else {
-            let host = service.spec["externalName"]?.string ?? ""
+        guard service.parseSpec()["type"]?.string != "ExternalName" else {
+            let host = service.parseSpec()["externalName"]?.string ?? ""
             return [ExtensionServer.Address(host: host, port: served.port)]
         }
-        let ports = service.spec["ports"]?.array ?? []
+        let ports = service.parseSpec()["ports"]?.array ?? []
         guard let port = ports.first(where: { $0["port"]?.integer == Int64(served.port) }) else {
             throw Finding(
                 reason: "ServicePortError",
@@ -157,7 +157,7 @@ package enum APIServiceController: Controller {
                 reason: "EndpointsNotFound", message: "cannot find endpointslices for \(place)")
         }
         let portName = port["name"]?.string ?? ""
-        let addresses = slices.flatMap { ready($0.json, portName) }
+        let addresses = slices.flatMap { ready($0.parse(), portName) }
         guard !addresses.isEmpty else {
             throw Finding(
                 reason: "MissingEndpoints",

@@ -40,12 +40,12 @@ package enum AccountTokenController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let secret = state.record(key)?.keepingDocument() else {
+        guard let secret = state.record(key)?.parsed() else {
             return forget(key, in: state)
         }
         guard !secret.isBeingDeleted else { return .nothing }
         var result = Reconciliation()
-        let annotations = secret.metadata.annotations
+        let annotations = secret.parseMetadata().annotations
         let name = annotations[nameKey] ?? ""
         let account = state.record(
             ObjectKey(.serviceAccounts, namespace: key.namespace, name: name))
@@ -53,7 +53,7 @@ package enum AccountTokenController: Controller {
             result.propose(.delete(key, uid: secret.uid), why: "its account \(name) is gone")
             return result
         }
-        var data = secret.json["data"] ?? .object([:])
+        var data = secret.parse()["data"] ?? .object([:])
         let authorities = encoded(context.configuration.authorityPEM)
         let isOutdated = data["ca.crt"].map { $0 != authorities } ?? false
         if isOutdated || data["token"]?.string?.isEmpty ?? true {
@@ -67,10 +67,10 @@ package enum AccountTokenController: Controller {
         }
         data["ca.crt"] = authorities
         data["namespace"] = encoded(key.namespace)
-        guard data != secret.json["data"] || annotations[uidKey] != account.uid else {
+        guard data != secret.parse()["data"] || annotations[uidKey] != account.uid else {
             return result
         }
-        var document = secret.json
+        var document = secret.parse()
         document["data"] = data
         document[path: ["metadata", "annotations", uidKey]] = .string(account.uid)
         result.propose(.update(.secrets, document), why: "clients read the account's token there")
@@ -80,7 +80,7 @@ package enum AccountTokenController: Controller {
     private static func forget(_ key: ObjectKey, in state: ClusterState) -> Reconciliation {
         var result = Reconciliation()
         for account in state.records(state.keys(.serviceAccounts, referringTo: key)) {
-            var document = account.json
+            var document = account.parse()
             let listed = document["secrets"]?.array ?? []
             let left = listed.filter { $0["name"]?.string != key.name }
             guard left.count < listed.count, !account.isBeingDeleted else { continue }

@@ -12,7 +12,7 @@ package enum AutoscalerController: Controller {
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
         guard change.key.resource == .horizontalPodAutoscalers,
-            change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid
+            change.old?.parseSpec() != change.new?.parseSpec() || change.old?.uid != change.new?.uid
         else { return [] }
         return [change.key]
     }
@@ -65,7 +65,7 @@ private struct ScaleTarget {
     let scale: Scale
 
     init(of autoscaler: ObjectRecord, in state: ClusterState) throws(Fault) {
-        let reference = autoscaler.spec["scaleTargetRef"] ?? [:]
+        let reference = autoscaler.parseSpec()["scaleTargetRef"] ?? [:]
         let version = reference["apiVersion"]?.string ?? ""
         let kind = reference["kind"]?.string ?? ""
         let name = reference["name"]?.string ?? ""
@@ -98,8 +98,8 @@ private struct AutoscalerReview {
         self.autoscaler = autoscaler
         self.state = state
         self.context = context
-        rules = ScalingRules(autoscaler.spec)
-        status = autoscaler.status
+        rules = ScalingRules(autoscaler.parseSpec())
+        status = autoscaler.parseStatus()
         conditions = ConditionList(status["conditions"], now: context.wall)
         result.scaling = context.scaling
     }
@@ -194,9 +194,10 @@ private struct AutoscalerReview {
         let pods = state.pods(selectedBy: selector, inNamespace: autoscaler.key.namespace)
             .filter { !state.isDisplaced($0) }
         let calculator = ReplicaCalculator(
-            pods: pods.map(\.pod), usage: usage, rules: rules, current: target.scale.replicas,
+            pods: pods.map { $0.parse() }, usage: usage, rules: rules,
+            current: target.scale.replicas,
             now: context.wall)
-        let metrics = autoscaler.spec["metrics"]?.array ?? []
+        let metrics = autoscaler.parseSpec()["metrics"]?.array ?? []
         var statuses: [JSON] = []
         var faults: [AutoscalerMetric.Fault] = []
         var highest: AutoscalerMetric.Proposal?

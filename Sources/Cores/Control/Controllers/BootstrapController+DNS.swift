@@ -60,7 +60,8 @@ extension BootstrapController {
         ]
         // Where most clusters have it, unless another Service took the address first.
         if let address = context.configuration.serviceCIDR.address(at: 10)?.description {
-            let holder = state.record(ObjectKey(.ipAddresses, name: address))?.spec["parentRef"]
+            let holder = state.record(ObjectKey(.ipAddresses, name: address))?
+                .parseSpec()["parentRef"]
             let isOwn =
                 holder?["namespace"]?.string == dnsService.namespace
                 && holder?["name"]?.string == dnsService.name

@@ -166,7 +166,7 @@ package enum BootstrapController: Controller {
         state.records(.nodes)
             .filter { !$0.isBeingDeleted && !state.isMachineAway($0.key.name) }
             .filter { $0.labels[Node.workerLabel] == nil }
-            .compactMap { node in Node(node.json).internalAddress.map { (node.key.name, $0) } }
+            .compactMap { node in Node(node.parse()).internalAddress.map { (node.key.name, $0) } }
     }
 
     /// Creates the object or brings the given fields up to date.
@@ -180,12 +180,12 @@ package enum BootstrapController: Controller {
             result.propose(.create(resource, wanted), why: "Pods reach the machines through it")
             return
         }
-        var document = existing.json
+        var document = existing.parse()
         // A list without elements may be stored as none at all.
         for field in fields where document[field]?.array ?? [] != wanted[field]?.array ?? [] {
             document[field] = wanted[field]
         }
-        guard document != existing.json, !existing.isBeingDeleted else { return }
+        guard document != existing.parse(), !existing.isBeingDeleted else { return }
         result.propose(.update(resource, document), why: "the machines that answer changed")
     }
 }

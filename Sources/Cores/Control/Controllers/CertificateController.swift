@@ -35,7 +35,7 @@ package enum CertificateController: Controller {
     }
 
     private static func expiry(of request: ObjectRecord) -> WallTime {
-        let conditions = request.status["conditions"]?.array ?? []
+        let conditions = request.parseStatus()["conditions"]?.array ?? []
         let ends = conditions.compactMap { condition -> WallTime? in
             let time = (condition["lastUpdateTime"] ?? condition["lastTransitionTime"]).time
             let isPending = condition["type"] == "Approved" && !isIssued(request)
@@ -45,23 +45,23 @@ package enum CertificateController: Controller {
     }
 
     private static func isIssued(_ request: ObjectRecord) -> Bool {
-        !(request.status["certificate"]?.string ?? "").isEmpty
+        !(request.parseStatus()["certificate"]?.string ?? "").isEmpty
     }
 
     private static func sign(
         _ request: ObjectRecord, _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        guard request.spec["signerName"]?.string == signer,
+        guard request.parseSpec()["signerName"]?.string == signer,
             request.trueCondition("Approved") != nil, request.trueCondition("Failed") == nil,
             !isIssued(request)
         else { return }
-        let wanted = SigningRequest.certificate(request.spec)
+        let wanted = SigningRequest.certificate(request.parseSpec())
         guard let answer = context.answer(to: wanted) else {
             result.signing = wanted
             result.requeue(after: SignatureMemory.answerTimeMax)
             return
         }
-        var status = request.status
+        var status = request.parseStatus()
         switch answer {
         case .success(let certificate):
             status["certificate"] = .string(Base64.encode(Array(certificate.utf8)))

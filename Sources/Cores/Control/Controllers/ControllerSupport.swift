@@ -3,12 +3,9 @@ import JSON
 import Objects
 
 extension ObjectRecord {
-    var spec: JSON { json["spec"] ?? [:] }
-    var status: JSON { json["status"] ?? [:] }
-
     /// A condition of the status, if it holds.
     func trueCondition(_ type: String) -> Condition? {
-        (status["conditions"]?.array ?? []).map(Condition.init)
+        (parseStatus()["conditions"]?.array ?? []).map(Condition.init)
             .first { $0.type == type && $0.isTrue }
     }
 
@@ -19,7 +16,7 @@ extension ObjectRecord {
     var clientKey: ObjectKey {
         let resource = key.resource
         guard resource.isCustom,
-            let version = json["apiVersion"]?.string?.splitBytes(separator: "/").last
+            let version = parse()["apiVersion"]?.string?.splitBytes(separator: "/").last
         else { return key }
         return ObjectKey(
             Resource(
@@ -46,8 +43,8 @@ extension Condition {
 extension Reconciliation {
     /// Writes the status of an object, if it says anything new.
     mutating func proposeStatus(_ status: JSON, of record: ObjectRecord, why: String) {
-        guard status != record.status else { return }
-        var document = record.json
+        guard status != record.parseStatus() else { return }
+        var document = record.parse()
         document["status"] = status
         propose(.update(record.key.resource, document, subresource: "status"), why: why)
     }

@@ -28,8 +28,8 @@ package enum CronJobController: Controller {
         let jobs = state.records(.jobs, controlledBy: cron.uid).map(CronRun.init)
         cleanUp(cron, jobs, in: state, &result)
         updateStatus(of: cron, jobs, &result)
-        guard !(cron.spec["suspend"]?.bool ?? false) else { return result }
-        let name = cron.spec["timeZone"]?.string ?? "UTC"
+        guard !(cron.parseSpec()["suspend"]?.bool ?? false) else { return result }
+        let name = cron.parseSpec()["timeZone"]?.string ?? "UTC"
         guard let zone = context.configuration.zones[name] else {
             result.events.append(
                 event(
@@ -37,7 +37,7 @@ package enum CronJobController: Controller {
                     "invalid timeZone: \"\(name)\": unknown time zone \(name)", isWarning: true))
             return result
         }
-        let schedule = cron.spec["schedule"]?.string ?? ""
+        let schedule = cron.parseSpec()["schedule"]?.string ?? ""
         guard let times = CronTimes(schedule, in: zone) else {
             result.explanation = "its schedule cannot be read"
             return result
@@ -71,9 +71,9 @@ package enum CronJobController: Controller {
         _ cron: ObjectRecord, _ jobs: [CronRun], _ times: CronTimes, _ zone: ZoneRules,
         in state: ClusterState, _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        var earliest = cron.status["lastScheduleTime"].time ?? cron.createdAt
+        var earliest = cron.parseStatus()["lastScheduleTime"].time ?? cron.createdAt
         for job in jobs { earliest = max(earliest, job.scheduled ?? earliest) }
-        let deadline = cron.spec["startingDeadlineSeconds"]?.integer
+        let deadline = cron.parseSpec()["startingDeadlineSeconds"]?.integer
         if let deadline { earliest = max(earliest, context.wall + .seconds(-deadline)) }
         guard let due = times.latest(after: earliest, notAfter: context.wall) else { return }
         let name = "\(cron.key.name)-\(due.seconds / 60)"
@@ -88,7 +88,7 @@ package enum CronJobController: Controller {
         }
         // One that is being deleted runs until its Pods are gone.
         let running = jobs.filter(\.isRunning)
-        switch cron.spec["concurrencyPolicy"]?.string {
+        switch cron.parseSpec()["concurrencyPolicy"]?.string {
         case "Forbid" where !running.isEmpty:
             result.events.append(
                 event(
@@ -119,7 +119,7 @@ package enum CronJobController: Controller {
     private static func job(
         of cron: ObjectRecord, named name: String, _ due: WallTime, _ zone: ZoneRules
     ) -> JSON {
-        let template = cron.spec["jobTemplate"] ?? [:]
+        let template = cron.parseSpec()["jobTemplate"] ?? [:]
         var metadata: JSON = [
             "name": .string(name), "namespace": .string(cron.key.namespace),
         ]
@@ -143,7 +143,7 @@ package enum CronJobController: Controller {
         for (name, limit, hasFailed) in [
             ("successfulJobsHistoryLimit", Int64(3), false), ("failedJobsHistoryLimit", 1, true),
         ] {
-            let kept = Int(clamping: cron.spec[name]?.integer ?? limit)
+            let kept = Int(clamping: cron.parseSpec()[name]?.integer ?? limit)
             let over = jobs.filter {
                 $0.isOver && $0.hasFailed == hasFailed && !$0.record.isBeingDeleted
                     && !state.isDeletionUnderWay(uid: $0.record.uid)
@@ -163,7 +163,7 @@ package enum CronJobController: Controller {
     private static func updateStatus(
         of cron: ObjectRecord, _ jobs: [CronRun], _ result: inout Reconciliation
     ) {
-        var status = cron.status
+        var status = cron.parseStatus()
         let known = Set(
             (status["active"]?.array ?? []).compactMap { $0["uid"]?.string })
         let active = jobs.filter(\.isRunning).sorted { $0.record.key < $1.record.key }
@@ -210,9 +210,9 @@ package enum CronJobController: Controller {
             }
         }
         // A run whose place a newer one takes is not missed.
-        guard cron.spec["concurrencyPolicy"]?.string != "Replace" else { return }
+        guard cron.parseSpec()["concurrencyPolicy"]?.string != "Replace" else { return }
         let present = Set(jobs.map(\.record.uid))
-        for reference in cron.status["active"]?.array ?? []
+        for reference in cron.parseStatus()["active"]?.array ?? []
         where !present.contains(reference["uid"]?.string ?? "") {
             let name = reference["name"]?.string ?? ""
             result.events.append(event(cron, "MissingJob", "Active job went missing: \(name)"))
@@ -241,7 +241,7 @@ package enum CronJobController: Controller {
 
         init(_ record: ObjectRecord) {
             self.record = record
-            let document = record.json
+            let document = record.parse()
             let conditions = (document["status"]?["conditions"]?.array ?? []).map(Condition.init)
             func holds(_ type: String) -> Bool {
                 conditions.contains { $0.type == type && $0.isTrue }

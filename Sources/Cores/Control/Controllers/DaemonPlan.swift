@@ -30,7 +30,7 @@ struct DaemonPlan {
         self.hash = hash
         self.state = state
         self.context = context
-        minReadySeconds = set.spec["minReadySeconds"]?.integer ?? 0
+        minReadySeconds = set.parseSpec()["minReadySeconds"]?.integer ?? 0
         let placement = DaemonPlacement(set)
         self.placement = placement
         // One that has ended and is to go holds nobody up, though somebody holds it.
@@ -47,7 +47,7 @@ struct DaemonPlan {
         stray = byNode.keys.sorted().flatMap { byNode[$0] ?? [] }
     }
 
-    var isRolling: Bool { self.set.spec["updateStrategy"]?["type"]?.string != "OnDelete" }
+    var isRolling: Bool { self.set.parseSpec()["updateStrategy"]?["type"]?.string != "OnDelete" }
 
     private func isCurrent(_ pod: PodRecord) -> Bool {
         pod.labels[RevisionHistory.podLabel] == hash
@@ -105,9 +105,9 @@ struct DaemonPlan {
     /// Deletes a Pod that has ended; not at once when its machine refused it as soon as it came.
     private func replace(_ pod: PodRecord, _ node: String, _ result: inout Reconciliation) {
         guard !state.isDeparting(pod) else { return }
-        let hasFailed = pod.pod.phase == "Failed"
+        let hasFailed = pod.parse().phase == "Failed"
         let due = pod.createdAt + context.configuration.daemonRetryDelay
-        let isRefused = hasFailed && !(pod.pod.status["reason"]?.string ?? "").isEmpty
+        let isRefused = hasFailed && !(pod.parse().status["reason"]?.string ?? "").isEmpty
         guard !isRefused || due <= context.wall else {
             return result.requeue(after: due - context.wall)
         }
@@ -136,7 +136,7 @@ struct DaemonPlan {
 extension DaemonPlan {
     private static let isOld = "its template is old"
 
-    private var rolling: JSON? { self.set.spec["updateStrategy"]?["rollingUpdate"] }
+    private var rolling: JSON? { self.set.parseSpec()["updateStrategy"]?["rollingUpdate"] }
     private var desired: Int { places.count(where: \.shouldRun) }
 
     private var maxSurge: Int {
@@ -216,7 +216,7 @@ extension DaemonPlan {
     }
 
     func updateStatus(_ result: inout Reconciliation) {
-        var status = set.status
+        var status = set.parseStatus()
         func store(_ name: String, _ count: Int, isOptional: Bool = false) {
             status[name] = isOptional && count == 0 ? JSON?.none : .integer(Int64(count))
         }

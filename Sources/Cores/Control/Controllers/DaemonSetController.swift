@@ -75,7 +75,7 @@ struct DaemonPlacement {
     }
 
     init(_ set: ObjectRecord) {
-        let document = set.json
+        let document = set.parse()
         let template = document["spec"]?["template"] ?? [:]
         var metadata = template["metadata"] ?? [:]
         if let generation = document["metadata"]?["annotations"]?[Self.generation] {
@@ -119,7 +119,7 @@ struct DaemonPlacement {
     /// The Node that a Pod is on or was made for.
     static func target(of pod: PodRecord, in state: ClusterState) -> String? {
         if let node = state.node(of: pod) { return node }
-        let required = pod.pod.spec["affinity"]?["nodeAffinity"]?[
+        let required = pod.parse().spec["affinity"]?["nodeAffinity"]?[
             "requiredDuringSchedulingIgnoredDuringExecution"]
         let field = required?["nodeSelectorTerms"]?[0]?["matchFields"]?[0]
         return field?["values"]?[0]?.string

@@ -88,7 +88,7 @@ package enum DefinitionController: Controller {
         _ conditions: ConditionList, _ acceptedNames: JSON, of record: ObjectRecord, why: String,
         _ result: inout Reconciliation
     ) {
-        var document = record.json
+        var document = record.parse()
         document[path: ["status", "acceptedNames"]] = acceptedNames
         document[path: ["status", "conditions"]] = conditions.json
         result.propose(

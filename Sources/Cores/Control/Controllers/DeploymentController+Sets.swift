@@ -12,8 +12,8 @@ extension DeploymentController {
         _ result: inout Reconciliation
     ) {
         let deployment = rollout.deployment
-        let template = deployment.spec["template"] ?? [:]
-        let collisions = deployment.status["collisionCount"]?.integer ?? 0
+        let template = deployment.parseSpec()["template"] ?? [:]
+        let collisions = deployment.parseStatus()["collisionCount"]?.integer ?? 0
         let hash = TemplateHash.text(of: template, collisions: collisions)
         let key = ObjectKey(
             .replicaSets, namespace: rollout.key.namespace, name: "\(rollout.key.name)-\(hash)")
@@ -35,7 +35,7 @@ extension DeploymentController {
         let revision = rollout.nextRevision
         var labeled = template
         labeled[path: ["metadata", "labels", podTemplateHashLabel]] = .string(hash)
-        var selector = deployment.spec["selector"] ?? [:]
+        var selector = deployment.parseSpec()["selector"] ?? [:]
         selector[path: ["matchLabels", podTemplateHashLabel]] = .string(hash)
         var annotations: JSON = .object([:])
         for (name, value) in copiedAnnotations(rollout).sorted(by: { $0.key < $1.key }) {
@@ -100,7 +100,7 @@ extension DeploymentController {
     }
 
     private static func copiedAnnotations(_ rollout: Rollout) -> [String: String] {
-        rollout.deployment.metadata.annotations.filter {
+        rollout.deployment.parseMetadata().annotations.filter {
             !DeploymentAnnotation.notCopied.contains($0.key)
         }
     }
@@ -109,7 +109,7 @@ extension DeploymentController {
         _ revision: Int64, _ rollout: Rollout, _ result: inout Reconciliation
     ) {
         let text = String(revision)
-        let annotations = rollout.deployment.metadata.annotations
+        let annotations = rollout.deployment.parseMetadata().annotations
         guard annotations[DeploymentAnnotation.revision] != text else { return }
         // Written with the status it makes no new generation, as an annotation otherwise does.
         result.propose(
@@ -147,7 +147,7 @@ extension DeploymentController {
         if annotations != .object([:]) { patch["metadata"] = ["annotations": annotations] }
         var spec: JSON = .object([:])
         if isScaled { spec["replicas"] = .integer(replicas) }
-        let minReady = set.record.spec["minReadySeconds"]?.integer ?? 0
+        let minReady = set.record.parseSpec()["minReadySeconds"]?.integer ?? 0
         if minReady != rollout.minReadySeconds, isCurrent {
             spec["minReadySeconds"] = .integer(rollout.minReadySeconds)
         }

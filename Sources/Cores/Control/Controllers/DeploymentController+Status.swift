@@ -25,7 +25,7 @@ enum RolloutStatus {
     }
 
     static func counts(_ rollout: Rollout) -> JSON {
-        var status = rollout.deployment.status
+        var status = rollout.deployment.parseStatus()
         func store(_ name: String, _ count: Int64) {
             status[name] = count > 0 ? .integer(count) : JSON?.none
         }
@@ -44,7 +44,7 @@ extension DeploymentController {
     static func updateStatus(
         of rollout: Rollout, _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        let old = rollout.deployment.status
+        let old = rollout.deployment.parseStatus()
         // A write of the Deployment itself would make this one conflict; it comes round again.
         let touches = result.proposals.contains { proposal in
             guard case .patch(let key, _, _) = proposal.write else { return false }
@@ -75,7 +75,7 @@ extension DeploymentController {
         let type = "ReplicaFailure"
         let sets = (rollout.current.map { [$0] } ?? []) + rollout.old
         let failure = sets.lazy.compactMap { set in
-            (set.record.status["conditions"]?.array ?? []).map(Condition.init)
+            (set.record.parseStatus()["conditions"]?.array ?? []).map(Condition.init)
                 .first { $0.type == type }
         }.first
         guard let failure else { return list.remove(type) }
@@ -136,7 +136,7 @@ extension DeploymentController {
         if RolloutStatus.isComplete(rollout, status) {
             list.set(
                 type, "True", reason: complete, message: "\(name) has successfully progressed.")
-        } else if RolloutStatus.isProgress(rollout.deployment.status, status) {
+        } else if RolloutStatus.isProgress(rollout.deployment.parseStatus(), status) {
             list.set(
                 type, "True", reason: "ReplicaSetUpdated", message: "\(name) is progressing.",
                 renewing: true)

@@ -64,7 +64,7 @@ package enum DeploymentController: Controller {
         } else {
             roll(rollout, in: state, context, &result)
         }
-        let isComplete = RolloutStatus.isComplete(rollout, rollout.deployment.status)
+        let isComplete = RolloutStatus.isComplete(rollout, rollout.deployment.parseStatus())
         if result.proposals.isEmpty, rollout.isPaused || isComplete {
             cleanUp(rollout, &result)
         }
@@ -157,7 +157,7 @@ package enum DeploymentController: Controller {
     private static func fraction(of set: RolloutSet, _ rollout: Rollout) -> Int64 {
         guard rollout.replicas > 0 else { return -set.replicas }
         let recorded = set.annotations[DeploymentAnnotation.maxReplicas].flatMap { Int64($0) }
-        let before = max(1, recorded ?? rollout.deployment.status["replicas"]?.integer ?? 1)
+        let before = max(1, recorded ?? rollout.deployment.parseStatus()["replicas"]?.integer ?? 1)
         let size = Double(set.replicas) * Double(rollout.maxTotal) / Double(before)
         return Int64(min(size.rounded(), Double(Int32.max))) - set.replicas
     }
@@ -165,7 +165,7 @@ package enum DeploymentController: Controller {
     /// Whether a set has no Pods and should have none.
     private static func isIdle(_ set: RolloutSet) -> Bool {
         set.replicas == 0 && set.actual == 0
-            && set.record.generation <= set.record.status["observedGeneration"]?.integer ?? 0
+            && set.record.generation <= set.record.parseStatus()["observedGeneration"]?.integer ?? 0
     }
 
     private static func cleanUp(_ rollout: Rollout, _ result: inout Reconciliation) {

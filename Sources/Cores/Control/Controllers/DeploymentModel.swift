@@ -34,13 +34,13 @@ struct RolloutSet {
 
     init(_ record: ObjectRecord) {
         self.record = record
-        let status = record.status
-        replicas = record.spec["replicas"]?.integer ?? 1
+        let status = record.parseStatus()
+        replicas = record.parseSpec()["replicas"]?.integer ?? 1
         actual = status["replicas"]?.integer ?? 0
         ready = status["readyReplicas"]?.integer ?? 0
         available = status["availableReplicas"]?.integer ?? 0
         terminating = status["terminatingReplicas"]?.integer ?? 0
-        annotations = record.metadata.annotations
+        annotations = record.parseMetadata().annotations
         // Anybody may write it; a number that has no successor is none.
         let written = annotations[DeploymentAnnotation.revision].flatMap { Int64($0) } ?? 0
         revision = (0...Self.revisionMax).contains(written) ? written : 0
@@ -75,7 +75,7 @@ struct Rollout {
 
     init(_ deployment: ObjectRecord, _ sets: [ObjectRecord]) {
         self.deployment = deployment
-        let spec = deployment.spec
+        let spec = deployment.parseSpec()
         replicas = spec["replicas"]?.integer ?? 1
         let strategy = spec["strategy"]
         isRecreate = strategy?["type"]?.string == "Recreate"
@@ -88,7 +88,7 @@ struct Rollout {
         let sorted = sets.map(RolloutSet.init).sorted(by: RolloutSet.isOlder)
         let template = spec["template"] ?? [:]
         let index = sorted.firstIndex {
-            Self.templates($0.record.spec["template"] ?? [:], equal: template)
+            Self.templates($0.record.parseSpec()["template"] ?? [:], equal: template)
         }
         current = index.map { sorted[$0] }
         old = sorted.enumerated().filter { $0.offset != index }.map(\.element)

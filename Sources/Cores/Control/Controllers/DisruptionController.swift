@@ -86,13 +86,14 @@ package enum DisruptionController: Controller {
 
     /// Whether the bound depends on how many Pods their controllers want.
     private static func needsScale(_ budget: ObjectRecord) -> Bool {
-        budget.spec["maxUnavailable"] != nil || budget.spec["minAvailable"]?.string != nil
+        let spec: JSON = budget.parseSpec()
+        return spec["maxUnavailable"] != nil || spec["minAvailable"]?.string != nil
     }
 
     private static func warnOfUnmanaged(
         _ budget: ObjectRecord, _ result: inout Reconciliation
     ) {
-        let selector = LabelSelector(budget.spec["selector"] ?? [:]).goText
+        let selector = LabelSelector(budget.parseSpec()["selector"] ?? [:]).goText
         let message =
             "Pods selected by this PodDisruptionBudget (selector: \(selector)) were found to be "
             + "unmanaged. As a result, the status of the PDB cannot be calculated correctly, which "
@@ -131,7 +132,7 @@ package enum DisruptionController: Controller {
     ) {
         let (expected, desired) = expectation
         var granted: JSON = .object([:])
-        let disrupted = budget.status["disruptedPods"]?.object ?? JSONObject()
+        let disrupted = budget.parseStatus()["disruptedPods"]?.object ?? JSONObject()
         let byName = disrupted.isEmpty
             ? [:] : Dictionary(pods.map { ($0.key.name, $0) }) { first, _ in first }
         for (name, time) in disrupted {
@@ -156,7 +157,7 @@ package enum DisruptionController: Controller {
                 && granted[$0.key.name] == nil
         }
         let allowed = expected > 0 ? max(0, healthy - desired) : 0
-        var status = budget.status
+        var status = budget.parseStatus()
         status["currentHealthy"] = .integer(Int64(healthy))
         status["desiredHealthy"] = .integer(Int64(desired))
         status["expectedPods"] = .integer(Int64(expected))
@@ -174,7 +175,7 @@ package enum DisruptionController: Controller {
         _ budget: ObjectRecord, _ message: String, _ context: ControlContext,
         _ result: inout Reconciliation
     ) {
-        var status = budget.status
+        var status = budget.parseStatus()
         status["disruptionsAllowed"] = 0
         status["conditions"] = conditions(
             of: budget, isAllowed: false, reason: "SyncFailed", message: message, context)
@@ -192,7 +193,7 @@ package enum DisruptionController: Controller {
         _ context: ControlContext
     ) -> JSON {
         let type = "DisruptionAllowed"
-        var list = ConditionList(budget.status["conditions"], now: context.wall)
+        var list = ConditionList(budget.parseStatus()["conditions"], now: context.wall)
         list.set(type, isAllowed ? "True" : "False", reason: reason, message: message)
         return .array(
             list.conditions.map { condition in
@@ -208,11 +209,11 @@ package enum DisruptionController: Controller {
     private static func expectation(
         of budget: ObjectRecord, _ pods: [PodRecord], in state: ClusterState
     ) throws(Fault) -> (expected: Int, desired: Int) {
-        if let bound = budget.spec["maxUnavailable"] {
+        if let bound = budget.parseSpec()["maxUnavailable"] {
             let expected = try scale(of: pods, in: state)
             return (expected, max(0, expected - IntOrPercent.resolve(bound, of: expected)))
         }
-        guard let bound = budget.spec["minAvailable"] else { return (pods.count, 0) }
+        guard let bound = budget.parseSpec()["minAvailable"] else { return (pods.count, 0) }
         if bound.integer != nil { return (pods.count, IntOrPercent.resolve(bound, of: 0)) }
         let expected = try scale(of: pods, in: state)
         return (expected, IntOrPercent.resolve(bound, of: expected))

@@ -42,14 +42,14 @@ package enum EndpointMirrorController: Controller {
         let current = Set(all.flatMap(addresses(of:)))
         let listed: [ObjectKey: Set<String>] = Dictionary(
             uniqueKeysWithValues: existing.map {
-                ($0.key, current.intersection(addresses(of: $0.json)))
+                ($0.key, current.intersection(addresses(of: $0.parse())))
             })
         for wanted in all {
             let own = Set(addresses(of: wanted))
             let candidates = existing.indices.filter {
                 let slice = existing[$0]
-                return slice.json["addressType"] == wanted["addressType"]
-                    && slice.json["ports"]?.array ?? [] == wanted["ports"]?.array ?? []
+                return slice.parse()["addressType"] == wanted["addressType"]
+                    && slice.parse()["ports"]?.array ?? [] == wanted["ports"]?.array ?? []
                     && own.isSuperset(of: listed[slice.key] ?? [])
             }
             guard
@@ -74,11 +74,12 @@ package enum EndpointMirrorController: Controller {
     /// user's.
     private static func isMirrored(_ endpoints: ObjectRecord, in state: ClusterState) -> Bool {
         guard endpoints.labels[skipLabel] != "true",
-            endpoints.metadata.annotations[leaderAnnotation] == nil
+            endpoints.parseMetadata().annotations[leaderAnnotation] == nil
         else { return false }
         let service = ObjectKey(
             .services, namespace: endpoints.key.namespace, name: endpoints.key.name)
-        return state.record(service).map { $0.spec["selector"]?.object?.isEmpty ?? true } ?? false
+        return state.record(service)
+            .map { $0.parseSpec()["selector"]?.object?.isEmpty ?? true } ?? false
     }
 
     private static func addresses(of slice: JSON) -> [String] {
@@ -88,19 +89,19 @@ package enum EndpointMirrorController: Controller {
     private static func refresh(
         _ record: ObjectRecord, _ wanted: JSON, _ result: inout Reconciliation
     ) {
-        var document = record.json
+        var document = record.parse()
         document["endpoints"] = wanted["endpoints"]
         for name in ["labels", "annotations"] {
             document[path: ["metadata", name]] = wanted["metadata"]?[name]
         }
-        guard document != record.json else { return }
+        guard document != record.parse() else { return }
         result.propose(.update(.endpointSlices, document), why: "the Endpoints changed")
     }
 
     private static func slices(
         of endpoints: ObjectRecord, _ result: inout Reconciliation
     ) -> [JSON] {
-        var labels = endpoints.json["metadata"]?["labels"] ?? .object([:])
+        var labels = endpoints.parse()["metadata"]?["labels"] ?? .object([:])
         labels[EndpointSlices.serviceLabel] = .string(endpoints.key.name)
         labels[EndpointSlices.managedByLabel] = .string(manager)
         var metadata: JSON = [
@@ -113,12 +114,12 @@ package enum EndpointMirrorController: Controller {
             "endpoints.kubernetes.io/last-change-trigger-time",
         ]
         var annotations: JSON = .object([:])
-        for (name, value) in endpoints.metadata.annotations.sorted(by: { $0.key < $1.key })
+        for (name, value) in endpoints.parseMetadata().annotations.sorted(by: { $0.key < $1.key })
         where !dropped.contains(name) {
             annotations[name] = .string(value)
         }
         if annotations != .object([:]) { metadata["annotations"] = annotations }
-        let subsets = joined(endpoints.json["subsets"]?.array ?? [])
+        let subsets = joined(endpoints.parse()["subsets"]?.array ?? [])
         var isCut: Bool = subsets.count > subsetsMax
         defer { if isCut { result.events.append(truncation(of: endpoints)) } }
         return subsets.prefix(subsetsMax).flatMap { subset -> [JSON] in

@@ -73,7 +73,7 @@ enum EndpointSlices {
     }
 
     private static func endpoints(of slice: ObjectRecord) -> [JSON] {
-        slice.json["endpoints"]?.array ?? []
+        slice.parse()["endpoints"]?.array ?? []
     }
 
     private static func uid(of endpoint: JSON) -> String? { endpoint["targetRef"]?["uid"]?.string }
@@ -85,7 +85,7 @@ enum EndpointSlices {
         var waiting: [String: JSON] = [:]
         for member in members { waiting[member.uid] = endpoint(member, hints) }
         var slices: [Slice] = []
-        for record in existing where record.json["ports"]?.array ?? [] == ports {
+        for record in existing where record.parse()["ports"]?.array ?? [] == ports {
             let kept = endpoints(of: record).compactMap { old in
                 uid(of: old).flatMap { waiting.removeValue(forKey: $0) }
             }
@@ -134,13 +134,13 @@ enum EndpointSlices {
     private static func propose(
         _ slice: Slice, _ service: ObjectRecord, _ result: inout Reconciliation
     ) {
-        var labels = service.json["metadata"]?["labels"] ?? .object([:])
+        var labels = service.parse()["metadata"]?["labels"] ?? .object([:])
         labels[serviceLabel] = .string(service.key.name)
         labels[managedByLabel] = .string(manager)
         labels[EndpointsObject.headlessLabel] =
             EndpointsObject.isHeadless(service) ? "" : JSON?.none
         var document: JSON =
-            slice.existing?.json ?? [
+            slice.existing?.parse() ?? [
                 "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
                 "metadata": [
                     "generateName": .string(service.key.name + "-"),
@@ -155,9 +155,9 @@ enum EndpointSlices {
         if let existing = slice.existing {
             // A list without elements may be stored as none at all.
             func differs(_ name: String) -> Bool {
-                existing.json[name]?.array ?? [] != document[name]?.array ?? []
+                existing.parse()[name]?.array ?? [] != document[name]?.array ?? []
             }
-            let isSame = labels == existing.json["metadata"]?["labels"] ?? .object([:])
+            let isSame = labels == existing.parse()["metadata"]?["labels"] ?? .object([:])
             guard !isSame || differs("endpoints") || differs("ports") else { return }
             result.propose(
                 .update(.endpointSlices, document), why: "the Pods behind the Service changed")
@@ -173,7 +173,7 @@ enum EndpointSlices {
 private struct TrafficHints {
     private let distribution: TrafficDistribution
 
-    init(_ service: ObjectRecord) { distribution = TrafficDistribution(ofService: service.json) }
+    init(_ service: ObjectRecord) { distribution = TrafficDistribution(ofService: service.parse()) }
 
     /// Nil for a Pod that is not ready, and when nothing is known of its place.
     func json(for member: ServiceMember) -> JSON? {

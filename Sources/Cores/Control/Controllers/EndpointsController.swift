@@ -117,7 +117,7 @@ struct ServiceMember {
         portList = ports.list(on: endpoint)
         isServing = record.isReady && !isLost
         isTerminating = state.isDeparting(record)
-        let publishes = service.spec["publishNotReadyAddresses"]?.bool ?? false
+        let publishes = service.parseSpec()["publishNotReadyAddresses"]?.bool ?? false
         isReady = publishes || (isServing && !isTerminating)
     }
 
@@ -155,7 +155,7 @@ struct ServicePorts {
     private let wanted: [JSON]
     private var known: [[PodEndpoint.NamedPort]: List] = [:]
 
-    init(of service: ObjectRecord) { wanted = service.spec["ports"]?.array ?? [] }
+    init(of service: ObjectRecord) { wanted = service.parseSpec()["ports"]?.array ?? [] }
 
     mutating func list(on pod: PodEndpoint) -> List {
         if let list = known[pod.ports] { return list }

@@ -16,15 +16,15 @@ enum EndpointsObject {
         _ result: inout Reconciliation
     ) {
         guard existing?.isBeingDeleted != true else { return }
-        let publishes = service.spec["publishNotReadyAddresses"]?.bool ?? false
-        let hasPorts = !(service.spec["ports"]?.array ?? []).isEmpty
+        let publishes = service.parseSpec()["publishNotReadyAddresses"]?.bool ?? false
+        let hasPorts = !(service.parseSpec()["ports"]?.array ?? []).isEmpty
         let all = members.filter { member in
             (!member.isTerminating || publishes) && (!hasPorts || !member.ports.isEmpty)
         }.map { (rank: (sortKey($0.address), $0.uid), member: $0) }
             .sorted { $0.rank < $1.rank }.map(\.member)
         let subsets = subsets(truncated(all))
         var document: JSON =
-            existing?.json ?? [
+            existing?.parse() ?? [
                 "apiVersion": "v1", "kind": "Endpoints",
                 "metadata": [
                     "name": .string(service.key.name), "namespace": .string(service.key.namespace),
@@ -33,11 +33,11 @@ enum EndpointsObject {
         document[path: ["metadata", "labels"]] = labels(of: service)
         if all.count > addressesMax {
             document[path: ["metadata", "annotations", overCapacity]] = "truncated"
-        } else if existing?.metadata.annotations[overCapacity] != nil {
+        } else if existing?.parseMetadata().annotations[overCapacity] != nil {
             document[path: ["metadata", "annotations", overCapacity]] = JSON?.none
         }
         document["subsets"] = subsets.isEmpty ? JSON?.none : .array(subsets)
-        guard document != existing?.json else { return }
+        guard document != existing?.parse() else { return }
         result.propose(
             existing == nil ? .create(.endpoints, document) : .update(.endpoints, document),
             why: "the Pods behind the Service changed")
@@ -54,14 +54,14 @@ enum EndpointsObject {
     private static func sortKey(_ address: String) -> UInt32 { IPv4Address(address)?.number ?? 0 }
 
     static func labels(of service: ObjectRecord) -> JSON {
-        var labels = service.json["metadata"]?["labels"] ?? .object([:])
+        var labels = service.parse()["metadata"]?["labels"] ?? .object([:])
         labels[managedByLabel] = .string(manager)
         labels[headlessLabel] = isHeadless(service) ? "" : JSON?.none
         return labels
     }
 
     static func isHeadless(_ service: ObjectRecord) -> Bool {
-        service.spec["clusterIP"]?.string == "None"
+        service.parseSpec()["clusterIP"]?.string == "None"
     }
 
     private static func subsets(_ members: [ServiceMember]) -> [JSON] {

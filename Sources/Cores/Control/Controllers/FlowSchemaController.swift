@@ -20,14 +20,14 @@ package enum FlowSchemaController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard let schema = state.record(key), !schema.isBeingDeleted else { return .nothing }
-        let level = schema.spec["priorityLevelConfiguration"]?["name"]?.string ?? ""
+        let level = schema.parseSpec()["priorityLevelConfiguration"]?["name"]?.string ?? ""
         let exists = state.record(ObjectKey(.priorityLevelConfigurations, name: level)) != nil
         var wanted = Condition(
             type: "Dangling", status: exists ? "False" : "True",
             reason: exists ? "Found" : "NotFound",
             message: "This FlowSchema references the PriorityLevelConfiguration object named "
                 + "\"\(level)\" \(exists ? "and it exists" : "but there is no such object")")
-        let known = (schema.status["conditions"]?.array ?? []).map(Condition.init)
+        let known = (schema.parseStatus()["conditions"]?.array ?? []).map(Condition.init)
         guard !known.contains(where: { $0.isSame(as: wanted) }) else { return .nothing }
         wanted.json["lastTransitionTime"] = .string(context.wall.rfc3339)
         var result = Reconciliation()

@@ -51,8 +51,8 @@ package enum JobController: Controller {
     ) -> Reconciliation {
         var result = Reconciliation()
         letGo(key, in: state, &result)
-        guard let job = state.record(key)?.keepingDocument() else { return result }
-        let manager = job.spec["managedBy"]?.string ?? "kubernetes.io/job-controller"
+        guard let job = state.record(key)?.parsed() else { return result }
+        let manager = job.parseSpec()["managedBy"]?.string ?? "kubernetes.io/job-controller"
         guard manager == "kubernetes.io/job-controller" else {
             result.explanation = "\(manager) takes care of it"
             expire(job, context, &result)
@@ -109,7 +109,8 @@ package enum JobController: Controller {
     private static func expire(
         _ job: ObjectRecord, _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        guard let seconds = job.spec["ttlSecondsAfterFinished"]?.integer, !job.isBeingDeleted,
+        guard let seconds = job.parseSpec()["ttlSecondsAfterFinished"]?.integer,
+            !job.isBeingDeleted,
             let condition = job.trueCondition("Complete") ?? job.trueCondition("Failed"),
             let end = condition.transitionTime
         else { return }

@@ -12,7 +12,7 @@ struct JobFailurePolicy {
 
     private let rules: [JSON]
 
-    init(_ job: ObjectRecord) { rules = job.spec["podFailurePolicy"]?["rules"]?.array ?? [] }
+    init(_ job: ObjectRecord) { rules = job.parseSpec()["podFailurePolicy"]?["rules"]?.array ?? [] }
 
     /// The first rule that matches decides; without one the failure counts.
     func judge(_ pod: PodRecord) -> Verdict {
@@ -40,7 +40,7 @@ struct JobFailurePolicy {
         for pattern in rule["onPodConditions"]?.array ?? [] {
             let type = pattern["type"]?.string ?? ""
             let status = pattern["status"]?.string ?? "True"
-            if pod.pod.condition(type)?.status == status {
+            if pod.parse().condition(type)?.status == status {
                 return "Pod \(name) has condition \(type)"
             }
         }
@@ -51,7 +51,7 @@ struct JobFailurePolicy {
         let values = (requirement["values"]?.array ?? []).compactMap(\.integer)
         let wanted = requirement["containerName"]?.string
         let statuses = ["containerStatuses", "initContainerStatuses"].flatMap {
-            pod.pod.status[$0]?.array ?? []
+            pod.parse().status[$0]?.array ?? []
         }
         for status in statuses {
             let name = status["name"]?.string ?? ""

@@ -72,11 +72,11 @@ extension JobWork {
 
     private func failure(_ result: inout Reconciliation) -> (String, String)? {
         if let failureVerdict { return ("PodFailurePolicy", failureVerdict) }
-        let limit = Int(clamping: job.spec["backoffLimit"]?.integer ?? 6)
+        let limit = Int(clamping: job.parseSpec()["backoffLimit"]?.integer ?? 6)
         if totalFailed > limit || restartsExceed(limit) {
             return ("BackoffLimitExceeded", "Job has reached the specified backoff limit")
         }
-        if let seconds = job.spec["activeDeadlineSeconds"]?.integer, !isSuspended,
+        if let seconds = job.parseSpec()["activeDeadlineSeconds"]?.integer, !isSuspended,
             let start = status["startTime"].time
         {
             let due = start + .seconds(seconds)
@@ -86,7 +86,7 @@ extension JobWork {
             result.requeue(after: due - context.wall)
         }
         guard limitPerIndex != nil, failedIndexes.count > 0 else { return nil }
-        if let bound = job.spec["maxFailedIndexes"]?.integer, failedIndexes.count > bound {
+        if let bound = job.parseSpec()["maxFailedIndexes"]?.integer, failedIndexes.count > bound {
             return (
                 "MaxFailedIndexesExceeded",
                 "Job has exceeded the specified maximal number of failed indexes"
@@ -98,7 +98,7 @@ extension JobWork {
 
     /// Containers that are restarted in place count, too (`restartPolicy: OnFailure`).
     private func restartsExceed(_ limit: Int) -> Bool {
-        guard job.spec["template"]?["spec"]?["restartPolicy"]?.string == "OnFailure" else {
+        guard job.parseSpec()["template"]?["spec"]?["restartPolicy"]?.string == "OnFailure" else {
             return false
         }
         let restarts: Int64 = active.reduce(0) { $0 + ($1.record.job?.restarts ?? 0) }
@@ -108,7 +108,7 @@ extension JobWork {
     /// The first rule of `spec.successPolicy` that holds (KEP-3998).
     private var matchedSuccessRule: Int? {
         guard isIndexed else { return nil }
-        let rules = job.spec["successPolicy"]?["rules"]?.array ?? []
+        let rules = job.parseSpec()["successPolicy"]?["rules"]?.array ?? []
         return rules.firstIndex { rule in
             let wanted = rule["succeededIndexes"]?.string.map {
                 JobIndexes($0, below: completions ?? 0)
@@ -153,7 +153,7 @@ extension JobWork {
         let surplus = active.count - wantedActive
         let unwanted = unwanted(atLeast: surplus)
         guard unwanted.isEmpty else { return stop(unwanted, &result) }
-        let waitsForEnd = job.spec["podReplacementPolicy"]?.string == "Failed"
+        let waitsForEnd = job.parseSpec()["podReplacementPolicy"]?.string == "Failed"
         let missing = -surplus - (waitsForEnd ? terminating.count : 0)
         guard missing > 0 else { return }
         if limitPerIndex == nil, let pause = pause(ofIndex: nil) {

@@ -38,22 +38,22 @@ struct JobWork {
         self.state = state
         self.context = context
         self.pods = pods.map(JobPod.init)
-        let spec = job.spec
+        let spec = job.parseSpec()
         completions = spec["completions"]?.integer.map { Int(clamping: max(0, $0)) }
         parallelism = Int(clamping: max(0, spec["parallelism"]?.integer ?? 1))
         isIndexed = spec["completionMode"]?.string == "Indexed"
         limitPerIndex = spec["backoffLimitPerIndex"]?.integer.map { Int(clamping: $0) }
         isFailing = job.trueCondition("FailureTarget") != nil
-        status = job.status
+        status = job.parseStatus()
         let bound = completions ?? 0
         completed = JobIndexes(status["completedIndexes"]?.string ?? "", below: bound)
         failedIndexes = JobIndexes(status["failedIndexes"]?.string ?? "", below: bound)
         tally()
     }
 
-    var isSuspended: Bool { job.spec["suspend"]?.bool ?? false }
+    var isSuspended: Bool { job.parseSpec()["suspend"]?.bool ?? false }
     private var waitsForEnd: Bool {
-        job.spec["podReplacementPolicy"]?.string == "Failed"
+        job.parseSpec()["podReplacementPolicy"]?.string == "Failed"
     }
 
     var isOver: Bool { job.trueCondition("Complete") != nil || job.trueCondition("Failed") != nil }

@@ -32,7 +32,8 @@ package enum MigrationController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard let namespace = state.record(key) else { return .nothing }
-        let last: Int = max(0, namespace.metadata.annotations[annotation].flatMap { Int($0) } ?? 0)
+        let recorded: String? = namespace.parseMetadata().annotations[annotation]
+        let last: Int = max(0, recorded.flatMap { Int($0) } ?? 0)
         guard last < migrations.count else { return .nothing }
         var result: Reconciliation = Reconciliation()
         migrations[last](state, context.wall, &result)
@@ -53,7 +54,7 @@ package enum MigrationController: Controller {
     ) {
         guard let record = state.record(ObjectKey(.apiServices, name: "v1beta1.metrics.k8s.io")),
             record.labels == [DefaultAPIServices.label: DefaultAPIServices.onStart],
-            record.spec["service"] == nil, !record.isBeingDeleted
+            record.parseSpec()["service"] == nil, !record.isBeingDeleted
         else { return }
         result.propose(.delete(record.key, uid: record.uid), why: "metrics-server brings its own")
     }
@@ -65,8 +66,8 @@ package enum MigrationController: Controller {
         in state: ClusterState, at now: WallTime, _ result: inout Reconciliation
     ) {
         for volume in state.records(.persistentVolumes)
-        where LocalProvisioner.node(of: volume.json) != nil
-            && volume.metadata.annotations[LocalProvisioner.trackedAnnotation] == nil
+        where LocalProvisioner.node(of: volume.parse()) != nil
+            && volume.parseMetadata().annotations[LocalProvisioner.trackedAnnotation] == nil
         {
             guard max(now - volume.createdAt, volume.createdAt - now) > .minutes(10) else {
                 result.requeue(after: .minutes(1))
@@ -74,7 +75,7 @@ package enum MigrationController: Controller {
             }
             var marks: JSON = [LocalProvisioner.trackedAnnotation: "true"]
             let claim: ClaimRecord? = VolumeRecord(volume).claim.flatMap(state.claim)
-            if claim?.record.metadata.controller?.kind != "Pod" {
+            if claim?.record.parseMetadata().controller?.kind != "Pod" {
                 marks[LocalProvisioner.createdAnnotation] = "true"
             }
             let patch: JSON = ["metadata": ["uid": .string(volume.uid), "annotations": marks]]

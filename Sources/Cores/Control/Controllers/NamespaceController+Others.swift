@@ -25,7 +25,7 @@ extension NamespaceController {
             $0.name > reached || $0.name == reached && !isThrough
         }
         guard let next, let record = state.record(next),
-            let served = RemoteGroupVersion(apiService: record.json)
+            let served = RemoteGroupVersion(apiService: record.parse())
         else { return ForeignContent() }
         var content = ForeignContent(isGone: false)
         if next.name == reached { content.refusal = known?.answer?.refusal }

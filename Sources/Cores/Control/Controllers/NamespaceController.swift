@@ -33,7 +33,7 @@ package enum NamespaceController: Controller {
     ) -> Reconciliation {
         guard let namespace = state.record(key), namespace.isBeingDeleted else { return .nothing }
         var result = Reconciliation()
-        let age: Span = context.wall - (namespace.metadata.deletionTimestamp ?? context.wall)
+        let age: Span = context.wall - (namespace.parseMetadata().deletionTimestamp ?? context.wall)
         // A timestamp from a clock that is far ahead is not waited for.
         guard age >= delay || age < .zero - delay else {
             result.requeue(after: delay - age)
@@ -41,12 +41,12 @@ package enum NamespaceController: Controller {
         }
         let content: NamespaceContent = NamespaceContent(of: key.name, in: state)
         let pods: SortedSet<ObjectKey> = state.keys(.pods, inNamespace: key.name)
-        let finalizers = namespace.spec["finalizers"].strings
+        let finalizers = namespace.parseSpec()["finalizers"].strings
         var others = ForeignContent()
         if pods.isEmpty, finalizers.contains(finalizer) {
             others = emptyOthers(key.name, in: state, context, &result)
         }
-        var status = namespace.status
+        var status = namespace.parseStatus()
         status["phase"] = "Terminating"
         status["conditions"] = NamespaceConditions(
             namespace, content, others, context, &result
@@ -57,7 +57,7 @@ package enum NamespaceController: Controller {
             result.delete(type.keys, why: "its namespace is being deleted", in: state, context)
         }
         if content.isEmpty, others.isGone, finalizers.contains(finalizer) {
-            var document = namespace.json
+            var document = namespace.parse()
             document[path: ["spec", "finalizers"]] = .array(
                 finalizers.filter { $0 != finalizer }.map { .string($0) })
             result.propose(
@@ -104,8 +104,8 @@ private struct NamespaceConditions {
         _ namespace: ObjectRecord, _ content: NamespaceContent, _ others: ForeignContent,
         _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        list = ConditionList(namespace.status["conditions"], now: context.wall)
-        let age = context.wall - (namespace.metadata.deletionTimestamp ?? context.wall)
+        list = ConditionList(namespace.parseStatus()["conditions"], now: context.wall)
+        let age = context.wall - (namespace.parseMetadata().deletionTimestamp ?? context.wall)
         isSlow = age >= Self.patience
         if !isSlow, !content.isEmpty { result.requeue(after: Self.patience - age) }
         set("NamespaceDeletionDiscoveryFailure", "ResourcesDiscovered",

@@ -9,7 +9,7 @@ package enum NodeAddressController: Controller {
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
         guard change.key.resource == .nodes else { return [] }
-        let podCIDR = change.new.map { Node($0.json).podCIDR ?? "" }
+        let podCIDR = change.new.map { Node($0.parse()).podCIDR ?? "" }
         return podCIDR == "" || podCIDR == nil ? [ClusterState.wholeCluster] : []
     }
 
@@ -20,7 +20,7 @@ package enum NodeAddressController: Controller {
         var taken: Set<String> = []
         var without: [ObjectRecord] = []
         for record in state.records(.nodes) {
-            if let network = Node(record.json).podCIDR, !network.isEmpty {
+            if let network = Node(record.parse()).podCIDR, !network.isEmpty {
                 taken.insert(network)
             } else if !record.isBeingDeleted {
                 without.append(record)
@@ -43,7 +43,7 @@ package enum NodeAddressController: Controller {
             let annotations: JSON = ["node.alpha.kubernetes.io/ttl": "0"]
             // Here, because a kubelet may not give itself a role, and this happens once a Node.
             let role: String =
-                Node(record.json).isWorker
+                Node(record.parse()).isWorker
                 ? "node-role.kubernetes.io/worker" : Node.controlPlaneLabel
             let labels: JSON = .object([role: .string(record.labels[role] ?? "true")])
             result.propose(

@@ -73,10 +73,10 @@ package enum NodeLeaseController: Controller {
             return result
         }
         // The Lease of a Node that was deleted and made again names the old one.
-        guard !lease.isBeingDeleted, lease.json["metadata"]?["ownerReferences"] != [owner],
-            lease.json["spec"]?["holderIdentity"]?.string == key.name
+        guard !lease.isBeingDeleted, lease.parse()["metadata"]?["ownerReferences"] != [owner],
+            lease.parse()["spec"]?["holderIdentity"]?.string == key.name
         else { return result }
-        var document = lease.json
+        var document = lease.parse()
         document[path: ["metadata", "ownerReferences"]] = [owner]
         result.propose(.update(.leases, document), why: "the Node is another one")
         return result

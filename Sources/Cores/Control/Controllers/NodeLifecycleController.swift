@@ -75,7 +75,7 @@ package enum NodeLifecycleController: Controller {
             .patch(
                 record.key,
                 [
-                    "metadata": ["resourceVersion": .string(record.metadata.resourceVersion)],
+                    "metadata": ["resourceVersion": .string(String(record.resourceVersion))],
                     "spec": [
                         "taints": taints.isEmpty ? .null : .array(taints.map(\.json))
                     ],
@@ -89,7 +89,7 @@ package enum NodeLifecycleController: Controller {
         _ context: ControlContext, _ result: inout Reconciliation
     ) {
         guard state.isMachineLost(node.name) else { return }
-        let since = Node(record.json).condition("Ready")?.transitionTime
+        let since = Node(record.parse()).condition("Ready")?.transitionTime
         guard node.ready != "Unknown" else {
             let age = since.map { max($0 - context.wall, context.wall - $0) } ?? podsDelay
             confirmOutage(of: record, after: age, context, &result)
@@ -105,7 +105,7 @@ package enum NodeLifecycleController: Controller {
         {
             return result.requeue(after: statusInterval)
         }
-        var list = ConditionList(record.status["conditions"], now: context.wall)
+        var list = ConditionList(record.parseStatus()["conditions"], now: context.wall)
         let before = list.json
         for type in ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"] {
             let isNew = list[type] == nil
@@ -135,11 +135,11 @@ package enum NodeLifecycleController: Controller {
         of record: ObjectRecord, after age: Span, _ context: ControlContext,
         _ result: inout Reconciliation
     ) {
-        guard Node(record.json).condition("Ready")?.status == "False" else { return }
+        guard Node(record.parse()).condition("Ready")?.status == "False" else { return }
         let wait: Span = context.configuration.nodeMonitorGracePeriod - age
         guard wait <= .zero else { return result.requeue(after: wait) }
         let patch: JSON = [
-            "metadata": ["resourceVersion": .string(record.metadata.resourceVersion)],
+            "metadata": ["resourceVersion": .string(String(record.resourceVersion))],
             "status": ["conditions": [["type": "Ready", "status": "Unknown"]]],
         ]
         result.propose(.patch(record.key, patch, subresource: "status"), why: "the outage lasts")
@@ -185,7 +185,7 @@ extension NodeLifecycleController {
         for pod in state.pods(onNode: node.name)
         where !pod.isRunning && state.isActive(pod)
             && FailoverClass(of: pod, in: state).policy == .replace
-            && Scheduler.untolerated(taints, by: pod.pod.tolerations)
+            && Scheduler.untolerated(taints, by: pod.parse().tolerations)
             && Pinning(of: pod, in: state).obstacle == nil
         {
             result.propose(

@@ -14,7 +14,7 @@ enum PodOwnership {
         accepts: (PodRecord) -> Bool = { _ in true },
         manage: (ObjectRecord, _ members: [PodRecord], inout Reconciliation) -> Void
     ) -> Reconciliation {
-        guard let owner = state.record(key)?.keepingDocument(),
+        guard let owner = state.record(key)?.parsed(),
             countsToTheEnd || !owner.isBeingDeleted
         else { return .nothing }
         let selector = owner.podSelector
@@ -51,7 +51,7 @@ enum PodOwnership {
 /// A Pod as the template of an object says.
 enum PodTemplate {
     static func pod(of owner: ObjectRecord) -> JSON {
-        pod(owner.spec["template"] ?? [:], of: owner)
+        pod(owner.parseSpec()["template"] ?? [:], of: owner)
     }
 
     static func pod(_ template: JSON, of owner: ObjectRecord, name: String? = nil) -> JSON {

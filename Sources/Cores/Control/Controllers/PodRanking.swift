@@ -30,7 +30,7 @@ struct PodRanking {
         }
         sorted = pods.map { pod -> (Rank, PodRecord) in
             let node = state.node(of: pod)
-            let document = pod.pod
+            let document = pod.parse()
             let cost = document.metadata.annotations["controller.kubernetes.io/pod-deletion-cost"]
                 .flatMap { Int64($0) } ?? 0
             let phase: Int64 =

@@ -37,7 +37,7 @@ package enum QuotaController: Controller {
         }
         let used: ResourceList = tally.used(without: overdue, at: context.wall)
         result.proposeStatus(
-            ["hard": record.spec["hard"] ?? [:], "used": used.json], of: record,
+            ["hard": record.parseSpec()["hard"] ?? [:], "used": used.json], of: record,
             why: "what the namespace uses, or may use, has changed")
         return result
     }

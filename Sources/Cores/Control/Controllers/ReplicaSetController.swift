@@ -63,7 +63,7 @@ private struct Replicas {
             key, in: state, countsToTheEnd: true, accepts: { !$0.isFinished }
         ) { set, members, result in
             let replicas = Replica.group(members.filter(state.isActive))
-            let wanted = set.spec["replicas"]?.integer ?? 1
+            let wanted = set.parseSpec()["replicas"]?.integer ?? 1
             var missing = set.isBeingDeleted ? 0 : wanted - Int64(replicas.count)
             if result.proposals.isEmpty, !set.isBeingDeleted {
                 if missing < 0 {
@@ -152,13 +152,13 @@ private struct Replicas {
         of set: ObjectRecord, _ members: [PodRecord], _ active: [PodRecord],
         missing: Int64, _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        let minReady = set.spec["minReadySeconds"]?.integer ?? 0
-        let template = set.spec["template"]?["metadata"]?["labels"].stringMap ?? [:]
+        let minReady = set.parseSpec()["minReadySeconds"]?.integer ?? 0
+        let template = set.parseSpec()["template"]?["metadata"]?["labels"].stringMap ?? [:]
         let available = active.filter {
             $0.isAvailable(minReadySeconds: minReady, at: context.wall)
         }
         for pod in active { result.requeue(untilAvailable: pod, minReady, context) }
-        var status = set.status
+        var status = set.parseStatus()
         func store(_ name: String, _ count: Int) {
             // Kubernetes leaves out counts of zero, but for these.
             let isKept = name == "replicas" || name == "terminatingReplicas"

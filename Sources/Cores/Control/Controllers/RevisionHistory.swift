@@ -32,12 +32,12 @@ struct RevisionHistory {
 
     /// Below the highest that there is, whatever somebody wrote, so that there is a next one.
     static func number(of revision: ObjectRecord) -> Int64 {
-        min(revision.json["revision"]?.integer ?? 0, .max - 1)
+        min(revision.parse()["revision"]?.integer ?? 0, .max - 1)
     }
 
     /// The template that a revision keeps.
     static func template(of revision: ObjectRecord) -> JSON {
-        var template = revision.json["data"]?["spec"]?["template"] ?? [:]
+        var template = revision.parse()["data"]?["spec"]?["template"] ?? [:]
         template["$patch"] = JSON?.none
         return template
     }
@@ -54,7 +54,7 @@ struct RevisionHistory {
             }
             return nil
         }
-        let template = owner.spec["template"] ?? [:]
+        let template = owner.parseSpec()["template"] ?? [:]
         let equal = revisions.last { Rollout.templates(Self.template(of: $0), equal: template) }
         guard let equal else {
             create(template, in: state, &result)
@@ -72,7 +72,7 @@ struct RevisionHistory {
     private func create(
         _ template: JSON, in state: ClusterState, _ result: inout Reconciliation
     ) {
-        let collisions = owner.status["collisionCount"]?.integer ?? 0
+        let collisions = owner.parseStatus()["collisionCount"]?.integer ?? 0
         let hash = TemplateHash.text(of: template, collisions: collisions)
         let key = ObjectKey(
             .controllerRevisions, namespace: owner.key.namespace,
@@ -98,7 +98,7 @@ struct RevisionHistory {
             "name": .string(key.name), "namespace": .string(key.namespace), "labels": labels,
             "ownerReferences": [owner.controllerReference],
         ]
-        if let annotations = owner.json["metadata"]?["annotations"] {
+        if let annotations = owner.parse()["metadata"]?["annotations"] {
             metadata["annotations"] = annotations
         }
         let number = (revisions.last.map(Self.number) ?? 0) + 1
@@ -128,7 +128,7 @@ struct RevisionHistory {
     /// Deletes the oldest revisions that no Pod has, beyond `revisionHistoryLimit`; all stay when
     /// that is negative.
     func truncate(keeping live: Set<String>, _ result: inout Reconciliation) {
-        let limit = Int(clamping: owner.spec["revisionHistoryLimit"]?.integer ?? 10)
+        let limit = Int(clamping: owner.parseSpec()["revisionHistoryLimit"]?.integer ?? 10)
         guard limit >= 0 else { return }
         let idle = revisions.filter { !live.contains($0.key.name) }
         for revision in idle.dropLast(min(limit, idle.count)) {

@@ -18,19 +18,19 @@ package enum RoleAggregationController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard let role = state.record(key), !role.isBeingDeleted,
-            role.json["aggregationRule"]?["clusterRoleSelectors"]?.array != nil
+            role.parse()["aggregationRule"]?["clusterRoleSelectors"]?.array != nil
         else { return .nothing }
         let parts: [ObjectRecord] = role.selectors
             .flatMap { state.records(.clusterRoles, selectedBy: $0) }.sorted { $0.key < $1.key }
         var rules: [JSON] = []
         var seen: Set<[UInt8]> = []
         for part in parts where part.key != key {
-            for rule in part.json["rules"]?.array ?? [] where seen.insert(rule.bytes).inserted {
+            for rule in part.parse()["rules"]?.array ?? [] where seen.insert(rule.bytes).inserted {
                 rules.append(rule)
             }
         }
-        guard rules != role.json["rules"]?.array ?? [] else { return .nothing }
-        var document = role.json
+        guard rules != role.parse()["rules"]?.array ?? [] else { return .nothing }
+        var document = role.parse()
         document["rules"] = .array(rules)
         var result = Reconciliation()
         result.propose(

@@ -80,8 +80,8 @@ package enum ServiceAccountController: Controller {
                 .create(.configMaps, map), why: "Pods need the authority's certificate")
             return
         }
-        guard !existing.isBeingDeleted, existing.json["data"] != data else { return }
-        var map = existing.json
+        guard !existing.isBeingDeleted, existing.parse()["data"] != data else { return }
+        var map = existing.parse()
         map["data"] = data
         result.propose(.update(.configMaps, map), why: "the authority's certificate differs")
     }

@@ -89,7 +89,7 @@ package enum ServiceAddressController: Controller {
         _ isReady: Bool, reason: String, _ message: String, of block: ObjectRecord,
         _ context: ControlContext, _ result: inout Reconciliation
     ) {
-        var status = block.status
+        var status = block.parseStatus()
         var list = ConditionList(status["conditions"], now: context.wall)
         list.set("Ready", isReady ? "True" : "False", reason: reason, message: message)
         status["conditions"] = list.json
@@ -102,7 +102,7 @@ package enum ServiceAddressController: Controller {
     }
 
     private static func networks(of block: ObjectRecord) -> [IPv4Network] {
-        block.spec["cidrs"].strings.compactMap { IPv4Network($0) }
+        block.parseSpec()["cidrs"].strings.compactMap { IPv4Network($0) }
     }
 
     private static func key(_ address: String) -> ObjectKey {
@@ -110,12 +110,12 @@ package enum ServiceAddressController: Controller {
     }
 
     private static func addresses(of service: ObjectRecord?) -> [String] {
-        let all = service?.spec["clusterIPs"]?.array ?? []
+        let all = service?.parseSpec()["clusterIPs"]?.array ?? []
         return all.compactMap(\.string).filter { !$0.isEmpty && $0 != "None" }
     }
 
     private static func parent(_ address: ObjectRecord?) -> ObjectKey? {
-        guard let parent = address?.spec["parentRef"], parent["resource"] == "services",
+        guard let parent = address?.parseSpec()["parentRef"], parent["resource"] == "services",
             let name = parent["name"]?.string
         else { return nil }
         return ObjectKey(.services, namespace: parent["namespace"]?.string ?? "", name: name)

@@ -25,7 +25,7 @@ struct StatefulPlan {
         self.update = update
         self.state = state
         self.context = context
-        spec = set.spec
+        spec = set.parseSpec()
         start = Int(clamping: spec["ordinals"]?["start"]?.integer ?? 0)
         replicas = Int(clamping: spec["replicas"]?.integer ?? 1)
         minReadySeconds = spec["minReadySeconds"]?.integer ?? 0
@@ -228,7 +228,7 @@ struct StatefulPlan {
 extension StatefulPlan {
     func updateStatus(_ result: inout Reconciliation) {
         let pods = members.map(\.pod)
-        var status = set.status
+        var status = set.parseStatus()
         func count(_ isCounted: (PodRecord) -> Bool) -> Int64 {
             Int64(pods.count(where: isCounted))
         }

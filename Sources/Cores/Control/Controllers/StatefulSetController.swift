@@ -43,7 +43,7 @@ package enum StatefulSetController: Controller {
                 of: set, hashLabel: "controller.kubernetes.io/hash", in: state)
             guard let update = history.current(in: state, &result), result.proposals.isEmpty
             else { return }
-            let recorded = set.status["currentRevision"]?.string ?? ""
+            let recorded = set.parseStatus()["currentRevision"]?.string ?? ""
             let plan = StatefulPlan(
                 set, members, current: history.named(recorded) ?? update, update: update,
                 in: state, context)

@@ -86,6 +86,6 @@ extension ClusterState {
 extension ObjectChange {
     /// Of a change of a Node: whether its Pods may be displaced now and were not, or the reverse.
     var changesNodeReadiness: Bool {
-        old.flatMap { Node($0.json).readiness } != new.flatMap { Node($0.json).readiness }
+        old.flatMap { Node($0.parse()).readiness } != new.flatMap { Node($0.parse()).readiness }
     }
 }

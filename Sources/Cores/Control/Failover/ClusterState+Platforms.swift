@@ -9,7 +9,7 @@ extension ClusterState {
         guard let home = name.flatMap(node(named:)), !home.unsupportedImages.isEmpty else {
             return []
         }
-        let document: Pod = pod.withDocument.pod
+        let document: Pod = pod.parsed().parse()
         // The image of a volume holds data, whatever architecture it states.
         let images: [String] = document.images
             .prefix(document.initContainers.count + document.containers.count).map(\.reference)

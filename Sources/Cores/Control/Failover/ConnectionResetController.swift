@@ -28,7 +28,7 @@ package enum ConnectionResetController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let node = state.record(key).map({ Node($0.json) }) else { return .nothing }
+        guard let node = state.record(key).map({ Node($0.parse()) }) else { return .nothing }
         var result: Reconciliation = Reconciliation()
         var verdict: ConnectionVerdict = ConnectionVerdict()
         // Waiting for the Node's condition keeps this write from conflicting with its taint.
@@ -65,7 +65,7 @@ package enum ConnectionResetController: Controller {
                     && (successor != nil || pod.isBeingDeleted || pod.failover.override == .replace)
                 isGivenUp.asClient = successor?.nodeName != nil || pod.isBeingDeleted
             } else if verdict.hasLeaseEnded, failover.policy == .fence, failover.isFenced,
-                let toleration = pod.pod.fencedAfter,
+                let toleration = pod.parse().fencedAfter,
                 hasLeaseEnded(of: node.name, plus: toleration, state, context, &result)
             {
                 isGivenUp = (true, true)

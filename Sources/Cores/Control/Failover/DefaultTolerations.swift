@@ -47,5 +47,7 @@ extension ClusterState {
     func owner(of pod: PodRecord) -> ObjectRecord? { pod.controllerUID.flatMap(record(uid:)) }
 
     /// The Pod template of the Pod's controller.
-    func template(of pod: PodRecord) -> Pod? { owner(of: pod)?.spec["template"].map(Pod.init) }
+    func template(of pod: PodRecord) -> Pod? {
+        owner(of: pod)?.parseSpec()["template"].map(Pod.init)
+    }
 }

@@ -27,7 +27,7 @@ package enum DrainController: Controller {
             && state.services(selecting: pod).contains { !hasReadyPod($0, in: state) }
         var result: Reconciliation = Reconciliation()
         if isNeeded { result.requeue(after: recheckPeriod) }
-        guard isNeeded != pod.pod.awaitsReplacement else { return result }
+        guard isNeeded != pod.parse().awaitsReplacement else { return result }
         let message: String =
             isNeeded
             ? "The Pod serves until its replacement is Ready: a Service has no other endpoint."
@@ -54,10 +54,10 @@ extension ClusterState {
     func mayAwaitReplacement(_ pod: PodRecord) -> Bool {
         guard failover.evicted.contains(pod.key), !isMachineLost(pod.nodeName ?? ""),
             FailoverClass(of: pod, in: self).policy == .replace, let owner = owner(of: pod),
-            !owner.isBeingDeleted, owner.spec["replicas"]?.integer != 0
+            !owner.isBeingDeleted, owner.parseSpec()["replicas"]?.integer != 0
         else { return false }
         let successors: [PodRecord] = pods(controlledBy: owner.uid).filter(isActive)
         return successors.isEmpty
-            || successors.contains { $0.pod.condition("PodScheduled")?.status != "False" }
+            || successors.contains { $0.parse().condition("PodScheduled")?.status != "False" }
     }
 }

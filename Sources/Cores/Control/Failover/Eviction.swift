@@ -46,7 +46,7 @@ struct Eviction {
     /// Says why the Pod goes, and that it failed when its kubelet will not say so.
     private func mark(_ context: ControlContext, _ result: inout Reconciliation) {
         var status: JSON = .object([:])
-        if pod.pod.condition("DisruptionTarget")?.isTrue != true {
+        if pod.parse().condition("DisruptionTarget")?.isTrue != true {
             var condition = Condition(
                 type: "DisruptionTarget", status: "True", reason: "DeletionByTaintManager",
                 message: "Taint manager: deleting due to NoExecute taint")
@@ -119,7 +119,7 @@ extension Eviction {
                 : .seconds(Toleration.defaultSeconds)
         }
         // Of several that match the first decides (`GetMatchingTolerations`).
-        if let match = pod.pod.tolerations.first(where: { $0.tolerates(taint) }) {
+        if let match = pod.parse().tolerations.first(where: { $0.tolerates(taint) }) {
             return match.tolerationSeconds.map { .seconds(max(0, $0)) }
         }
         let configured = context.configuration.defaultTolerationSeconds

@@ -74,7 +74,7 @@ package struct FailoverClass {
         if let driver { return .driver(driver) }
         let usesNFS: Bool =
             pod.failover.writesInlineNFS
-            || written.contains { state.volume(of: $0)?.record.spec["nfs"] != nil }
+            || written.contains { state.volume(of: $0)?.record.parseSpec()["nfs"] != nil }
         return usesNFS && pod.failover.override == nil ? .nfs : nil
     }
 
@@ -83,7 +83,7 @@ package struct FailoverClass {
     ) -> FailoverObstacle? {
         if let path = pod.failover.statefulHostPath { return .hostPath(path) }
         let local: ClaimRecord? = claims.first { claim in
-            state.volume(of: claim).flatMap { HostPathVolume(in: $0.record.spec) }?
+            state.volume(of: claim).flatMap { HostPathVolume(in: $0.record.parseSpec()) }?
                 .holdsState(isReadOnly: claim.isOnlyRead(by: pod)) ?? false
         }
         return local.map { .localVolume(claim: $0.key.name) }
@@ -101,7 +101,7 @@ package struct FailoverClass {
     /// Whether the Pod's node is known to stop it, and its writes, when its lease ends.
     var isFenced: Bool {
         isReplaceable && !mayRunTwice && lateWrites == nil && pod.mobility != .pending
-            && pod.pod.fencedAfter != nil
+            && pod.parse().fencedAfter != nil
     }
 }
 
@@ -120,7 +120,7 @@ extension ClaimRecord {
 extension ObjectRecord {
     /// Whether it is a Deployment with the strategy `Recreate`.
     var isRecreated: Bool {
-        key.resource == .deployments && spec["strategy"]?["type"]?.string == "Recreate"
+        key.resource == .deployments && parseSpec()["strategy"]?["type"]?.string == "Recreate"
     }
 }
 
@@ -136,7 +136,8 @@ extension ClusterState {
 
     /// The PVCs that a successor of the Pod would use, too.
     func lastingClaims(of pod: PodRecord) -> [ClaimRecord] {
-        pod.claims.filter { !pod.hasEphemeralClaims || !ClaimRecord.isEphemeral($0, in: pod.pod) }
+        pod.claims
+            .filter { !pod.hasEphemeralClaims || !ClaimRecord.isEphemeral($0, in: pod.parse()) }
             .compactMap(claim)
     }
 }

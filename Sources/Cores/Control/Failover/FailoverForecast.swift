@@ -105,13 +105,13 @@ package struct FailoverForecast {
         guard pod.mobility != .pending, pod.mobility != .pinned else { return .unconfirmed }
         let time: Span? =
             failover.isFenced
-            ? pod.pod.fencedAfter : Eviction.toleration(of: pod, for: taint, in: state, context)
+            ? pod.parse().fencedAfter : Eviction.toleration(of: pod, for: taint, in: state, context)
         return time == .zero ? nil : .toleration(seconds: time.map { $0.milliseconds / 1_000 })
     }
 
     /// Nothing moves, and the other nodes lose their leases.
     private func loseQuorum(_ pods: [PodRecord]) -> [ObjectKey: Row] {
-        let fenced: [PodRecord] = state.fencedPods
+        let fenced: [PodRecord] = state.parseFencedPods()
         var rows: [ObjectKey: Row] = [:]
         for pod in pods + fenced {
             rows[pod.key] = row(of: pod)
@@ -143,7 +143,7 @@ package struct FailoverForecast {
     private func leaseWait(after pod: PodRecord) -> FailoverObstacle? {
         let fencing: Fencing = context.configuration.fencing
         let leases: [Lease] = state.leaseHolders.leases(heldBy: pod.uid).compactMap { key in
-            state.record(key).map { Lease($0.json) }
+            state.record(key).map { Lease($0.parse()) }
         }
         guard let lease = leases.max(by: { ($0.durationSeconds ?? 0) < ($1.durationSeconds ?? 0) }),
             let seconds = lease.durationSeconds,
@@ -159,13 +159,13 @@ package struct FailoverForecast {
         if let node = siblings.first(where: { $0.replaces == old.key.name })?.nodeName {
             return (node, nil)
         }
-        let document: Pod = Self.successor(of: old.pod)
+        let document: Pod = Self.successor(of: old.parse())
         _ = state.apply(document.key, StoredObject(document.json))
         guard let pod = state.podWithDocument(document.key) else { return (nil, nil) }
         let (name, obstacle) = schedule(pod)
         guard let node = name.flatMap(state.node(named:)) else { return (nil, obstacle) }
         state.assume(pod.key, on: node.name)
-        let missing: PodImage? = old.pod.images.first { !node.hasImages([$0.reference]) }
+        let missing: PodImage? = old.parse().images.first { !node.hasImages([$0.reference]) }
         return (node.name, obstacle ?? missing.map { .image($0, on: node) })
     }
 

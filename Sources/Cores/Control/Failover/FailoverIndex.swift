@@ -28,13 +28,13 @@ struct FailoverIndex: Sendable {
         } else if change.oldPod?.mobility != nil {
             classified.remove(change.key)
         }
-        if let pod, pod.isReady, pod.disruptedSince != nil, pod.pod.isEvictedByAPI {
+        if let pod, pod.isReady, pod.disruptedSince != nil, pod.parse().isEvictedByAPI {
             evicted.insert(change.key)
         } else if change.oldPod?.disruptedSince != nil {
             evicted.remove(change.key)
         }
         if let node = WarmImageList.node(of: change.key) {
-            warmImages[node] = change.new.map { WarmImageList($0.json).images }
+            warmImages[node] = change.new.map { WarmImageList($0.parse()).images }
         }
         guard !origins.isEmpty, change.old?.uid != change.new?.uid else { return }
         if let old = change.old { origins[old.uid] = nil }

@@ -19,7 +19,7 @@ struct LeaseHolders: Sendable {
         }
         guard change.key.resource == .leases else { return }
         let old: LeaseRenewal? = renewals[change.key]
-        let new: LeaseRenewal? = change.new.flatMap { Lease($0.json).currentRenewal }
+        let new: LeaseRenewal? = change.new.flatMap { Lease($0.parse()).currentRenewal }
         renewals[change.key] = new
         guard old?.podUID != new?.podUID else { return }
         if let new { leases[new.podUID, default: []].insert(change.key) }

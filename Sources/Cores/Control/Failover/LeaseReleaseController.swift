@@ -22,7 +22,7 @@ package enum LeaseReleaseController: Controller {
     ) -> Reconciliation {
         guard let record = state.record(key), let pod = state.holder(ofLease: key)
         else { return .nothing }
-        let hasEnded: Bool = pod.isFinished && pod.pod.isReportedStopped
+        let hasEnded: Bool = pod.isFinished && pod.parse().isReportedStopped
         guard let wait: Span = hasEnded ? Span.zero : fenceTime(of: pod, in: state, context)
         else { return .nothing }
         var result: Reconciliation = Reconciliation()
@@ -34,7 +34,7 @@ package enum LeaseReleaseController: Controller {
             "its holder, Pod \(pod.key.namespace)/\(pod.key.name), "
             + (hasEnded ? "has stopped" : "was fenced")
         result.propose(
-            Lease(record.json).release(at: context.wall), why: cause,
+            Lease(record.parse()).release(at: context.wall), why: cause,
             event: EventDraft(
                 about: key, uid: record.uid, reason: "LeaseReleased",
                 message: "Released the Lease because \(cause)", component: "lease-controller"))

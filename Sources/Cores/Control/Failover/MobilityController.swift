@@ -38,7 +38,7 @@ package enum MobilityController: Controller {
             return state.failover.classified.sorted()
         case .csiNodes:
             func drivers(_ record: ObjectRecord?) -> [String] {
-                CSINode(record?.json ?? [:]).drivers.map(\.name)
+                CSINode(record?.parse() ?? [:]).drivers.map(\.name)
             }
             return drivers(change.old) == drivers(change.new)
                 ? [] : Array(state.failover.classified)
@@ -53,7 +53,7 @@ package enum MobilityController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        guard let pod = state.pod(key)?.withDocument, state.isActive(pod),
+        guard let pod = state.pod(key)?.parsed(), state.isActive(pod),
             let node = pod.nodeName, state.isMachineAlive(node)
         else { return .nothing }
         let failover: FailoverClass = FailoverClass(of: pod, in: state)
@@ -77,13 +77,13 @@ package enum MobilityController: Controller {
             case _ where obstacle != nil: .pinned
             case .pinned, .pending: .pending
             case .movable: .movable
-            case nil: pod.pod.isOfStatefulSet ? .movable : .pending
+            case nil: pod.parse().isOfStatefulSet ? .movable : .pending
             }
-        let isOutdated: Bool = obstacle.map { !pod.pod.isPinned(because: $0) } ?? false
+        let isOutdated: Bool = obstacle.map { !pod.parse().isPinned(because: $0) } ?? false
         guard wanted != pod.mobility || isOutdated else { return result }
         result.propose(
             wanted.write(
-                on: pod.pod, obstacle: obstacle ?? "",
+                on: pod.parse(), obstacle: obstacle ?? "",
                 isHeldByVolume: lasting != nil && lasting == failover.lateWrites,
                 at: context.wall.rfc3339),
             why: obstacle ?? "it can run on another node")

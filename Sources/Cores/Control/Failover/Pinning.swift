@@ -21,10 +21,10 @@ struct Pinning {
     ]
 
     init(of record: PodRecord, in state: ClusterState) {
-        pod = record.withDocument
+        pod = record.parsed()
         self.state = state
         volumes = state.lastingClaims(of: pod).compactMap(state.volume(of:))
-        tolerations = pod.pod.tolerations
+        tolerations = pod.parse().tolerations
         drivers = DriverRules(of: pod, in: state)
         unsupportedArchitectures = state.unsupportedArchitectures(of: pod)
         topology = TopologyRules(of: pod, in: state)
@@ -69,7 +69,7 @@ struct Pinning {
         guard volumes.allSatisfy({ $0.isReachable(from: node) && $0.isInZone(of: node) })
         else { return .volumes }
         guard drivers.missingDriver(on: node) == nil else { return .drivers }
-        guard NodeAffinity.allows(pod.pod, on: node) else { return .affinity }
+        guard NodeAffinity.allows(pod.parse(), on: node) else { return .affinity }
         guard !unsupportedArchitectures.contains(node.architecture) else { return .platform }
         guard !Scheduler.untolerated(Self.lasting(state.effectiveTaints(of: node)), by: tolerations)
         else { return .taints }
@@ -94,6 +94,6 @@ struct Pinning {
     /// Whether the Pod's own constraints make the answer depend on where other Pods run.
     static func dependsOnOtherPods(_ pod: PodRecord) -> Bool {
         pod.affinity != nil || !pod.hostPorts.isEmpty
-            || pod.pod.spec["topologySpreadConstraints"] != nil
+            || pod.parse().spec["topologySpreadConstraints"] != nil
     }
 }

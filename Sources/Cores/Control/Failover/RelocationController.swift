@@ -49,7 +49,7 @@ package enum RelocationController: Controller {
             state.pod(ObjectKey(.pods, namespace: key.namespace, name: $0))
         }
         guard original.map(state.isActive) != true, state.uptime(ofNode: node, context) != nil,
-            let target = betterNode(for: pod.withDocument, origin, in: state, context)
+            let target = betterNode(for: pod.parsed(), origin, in: state, context)
         else { return result }
         (origin.pod, origin.target) = (key.name, target)
         result.move(
@@ -64,10 +64,10 @@ package enum RelocationController: Controller {
     private static func betterNode(
         for pod: PodRecord, _ origin: PodOrigin, in state: ClusterState, _ context: ControlContext
     ) -> String? {
-        let reasons: [String] = pod.pod.waitingReasons
+        let reasons: [String] = pod.parse().waitingReasons
         let lacksImage: Bool = !pod.isRunning && reasons.contains(where: imageErrors.contains)
         let hangs: Bool =
-            !pod.isRunning && reasons.count == pod.pod.containerStatuses.count
+            !pod.isRunning && reasons.count == pod.parse().containerStatuses.count
             && context.wall - pod.createdAt >= startTimeout
         let crashes: Bool =
             reasons.contains(where: startErrors.contains)
@@ -76,7 +76,7 @@ package enum RelocationController: Controller {
         else { return nil }
         var candidates: [NodeRecord] = state.node(named: origin.node).map { [$0] } ?? []
         if lacksImage, origin.target == nil {
-            let images: [String] = pod.pod.images.map(\.reference)
+            let images: [String] = pod.parse().images.map(\.reference)
             candidates += state.sortedNodes.filter { $0.hasImages(images) }
         }
         let pinning: Pinning = Pinning(of: pod, in: state)

@@ -91,7 +91,8 @@ struct Replica {
         of pod: PodRecord, in state: ClusterState, _ context: ControlContext,
         _ result: inout Reconciliation
     ) {
-        guard pod.isReady, state.isOnNodeShuttingDown(pod), !pod.pod.isHandingOver else { return }
+        guard pod.isReady, state.isOnNodeShuttingDown(pod), !pod.parse().isHandingOver
+        else { return }
         var condition: Condition = Condition(
             type: "DisruptionTarget", status: "True", reason: Pod.handoverReason,
             message: "The node is shutting down; the Pod runs until its replacement is Ready")

@@ -50,7 +50,7 @@ enum Respread {
             guard let home = pod.nodeName.flatMap(state.node(named:)),
                 isSettled(pod), tried.insert(home.name).inserted,
                 FailoverClass(of: pod, in: state).policy == .replace, mayDisrupt(pod, in: state),
-                ClusterSettings(state.record(ClusterSettings.key)?.json ?? [:]).isRespreadEnabled
+                ClusterSettings(state.record(ClusterSettings.key)?.parse() ?? [:]).isRespreadEnabled
             else { continue }
             let pinning: Pinning = Pinning(of: pod, in: state)
             let open: [NodeRecord] = sparse.filter { isStable($0.name) && pinning.fits(on: $0) }
@@ -74,7 +74,7 @@ enum Respread {
         guard old.failover.origin != nil, state.uptime(ofNode: target, context) != nil
         else { return [new] }
         let isAstray: Bool = state.node(of: new).map { $0 != target } ?? false
-        let minReady: Int64 = state.owner(of: new)?.spec["minReadySeconds"]?.integer ?? 0
+        let minReady: Int64 = state.owner(of: new)?.parseSpec()["minReadySeconds"]?.integer ?? 0
         if !isAstray, new.isAvailable(minReadySeconds: minReady, at: context.wall),
             mayDisrupt(old, in: state)
         {
@@ -96,7 +96,7 @@ enum Respread {
 
     private static func mayDisrupt(_ pod: PodRecord, in state: ClusterState) -> Bool {
         state.budgets(selecting: pod).allSatisfy {
-            $0.status["disruptionsAllowed"]?.integer ?? 0 > 0
+            $0.parseStatus()["disruptionsAllowed"]?.integer ?? 0 > 0
         }
     }
 

@@ -21,7 +21,7 @@ extension ClusterState {
         // The removal of a third server must not end the fencing of the Pods that it leaves behind.
         failover.soleVoter != nil && pod.failover.override != .fence
             && pod.nodeName.flatMap(node(named:)) != nil
-            && !ClusterSettings(record(ClusterSettings.key)?.json ?? [:])
+            && !ClusterSettings(record(ClusterSettings.key)?.parse() ?? [:])
                 .isEnabled(.fenceWithOneVoter)
     }
 
@@ -30,9 +30,9 @@ extension ClusterState {
     }
 
     /// The Pods that live nodes would stop when their leases end.
-    package var fencedPods: [PodRecord] {
+    package func parseFencedPods() -> [PodRecord] {
         failover.classified.compactMap(pod).filter {
-            isActive($0) && $0.nodeName.map(isMachineAlive) == true && $0.pod.fencedAfter != nil
+            isActive($0) && $0.nodeName.map(isMachineAlive) == true && $0.parse().fencedAfter != nil
         }
     }
 }

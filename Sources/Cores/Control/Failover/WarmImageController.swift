@@ -28,8 +28,8 @@ package enum WarmImageController: Controller {
             else { return [] }
             return [key(owner.uid)]
         case .nodes:
-            guard let old = change.old.map({ Node($0.json) }),
-                let new = change.new.map({ Node($0.json) }), new.warmImageSpace != nil,
+            guard let old = change.old.map({ Node($0.parse()) }),
+                let new = change.new.map({ Node($0.parse()) }), new.warmImageSpace != nil,
                 old.warmImageSpace == nil || old.isUnschedulable != new.isUnschedulable
                     || old.unsupportedImages != new.unsupportedImages
             else { return [] }
@@ -59,7 +59,7 @@ package enum WarmImageController: Controller {
             where pods.count < homesMax && !state.isMachineAway(home) {
                 let pod: PodRecord? = state.pods(onNode: home)
                     .first { $0.controllerUID == uid && $0.isRunning && state.isActive($0) }
-                if let pod { pods.append(pod.withDocument) }
+                if let pod { pods.append(pod.parsed()) }
             }
             guard !pods.isEmpty else { return result }
             for pod in pods where FailoverClass(of: pod, in: state).obstacle(in: state) == nil {
@@ -133,13 +133,13 @@ package enum WarmImageController: Controller {
         let unlisted: Int64? = home.isImageListFull ? home.images.values.min() : nil
         var images: [WarmImage] = []
         let isTrusted: Bool = state.origin(after: pod).isTrusted
-        for used in pod.pod.images.filter(\.isPullable).sorted(by: { $0.reference < $1.reference })
-        {
+        let pullable = pod.parse().images.filter(\.isPullable)
+        for used in pullable.sorted(by: { $0.reference < $1.reference }) {
             guard let size = home.images[used.reference] ?? unlisted else { return nil }
             // A worker must not choose what other nodes pull.
             var image: WarmImage = WarmImage(
                 reference: isTrusted ? used.reference : ImageReference.listed(used.name),
-                sizeBytes: size, namespace: pod.key.namespace, pullSecrets: pod.pod.pullSecrets)
+                sizeBytes: size, namespace: pod.key.namespace, pullSecrets: pod.parse().pullSecrets)
             if image.reference != used.reference { image.reportedID = used.reference }
             if !images.contains(image) { images.append(image) }
         }

@@ -36,6 +36,6 @@ enum EncryptionController: Controller {
     }
 
     private static func isEncrypting(_ node: ObjectRecord?) -> Bool? {
-        node.map { Node($0.json).wireGuard != nil }
+        node.map { Node($0.parse()).wireGuard != nil }
     }
 }

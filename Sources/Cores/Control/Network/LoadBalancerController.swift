@@ -14,7 +14,7 @@ enum LoadBalancerController: Controller {
             switch change.key.resource {
             case .services:
                 state.exposedServices.contains(change.key)
-                    || change.old.map { ExposedService($0.json).isExposed } ?? false
+                    || change.old.map { ExposedService($0.parse()).isExposed } ?? false
             case .nodes: true
             case .configMaps: change.key == ClusterSettings.key
             case .pods: (state.pod(change.key) ?? change.oldPod)?.hostPorts.isEmpty == false
@@ -31,7 +31,7 @@ enum LoadBalancerController: Controller {
     static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        let settings: ClusterSettings = ClusterSettings(state.record(key)?.json ?? [:])
+        let settings: ClusterSettings = ClusterSettings(state.record(key)?.parse() ?? [:])
         let services: [ExposedService] = servedFirst(in: state)
         let ours: [ExposedService] =
             settings.isLoadBalancerEnabled ? services.filter(\.wantsLoadBalancer) : []
@@ -76,7 +76,7 @@ enum LoadBalancerController: Controller {
     private static func servedFirst(in state: ClusterState) -> [ExposedService] {
         let ranked: [(rank: (Int, WallTime, ObjectKey), service: ExposedService)] =
             state.exposedServices.compactMap { state.record($0) }.map { record in
-                let service: ExposedService = ExposedService(record.json)
+                let service: ExposedService = ExposedService(record.parse())
                 return ((service.ingress.isEmpty ? 1 : 0, record.createdAt, record.key), service)
             }
         return ranked.sorted { $0.rank < $1.rank }.map(\.service)
@@ -95,7 +95,7 @@ enum LoadBalancerController: Controller {
                 LoadBalancerPlacement(addresses: $0.addresses, problem: ("InvalidPool", message))
             }
         }
-        let nodes: [Node] = state.records(.nodes).map { Node($0.json) }
+        let nodes: [Node] = state.records(.nodes).map { Node($0.parse()) }
         func explained(_ placement: LoadBalancerPlacement, _ service: ExposedService)
             -> LoadBalancerPlacement
         {
@@ -128,7 +128,7 @@ enum LoadBalancerController: Controller {
             service.keepsExternalTraffic ? "no Ready node has a ready endpoint" : "no node is Ready"
         let (reason, message): (String, String) =
             placement.problem ?? (isServed ? ("Serving", "") : ("NoNodes", idle))
-        var status: JSON = record.status
+        var status: JSON = record.parseStatus()
         var conditions: ConditionList = ConditionList(status["conditions"], now: context.wall)
         // An address of the pool stays assigned while no node may announce it.
         let isReady: Bool = isServed && reason != NodeEligibility.reason
@@ -150,7 +150,7 @@ enum LoadBalancerController: Controller {
         guard let record = state.record(service.key) else { return }
         if service.isManaged {
             if setFinalizer(false, of: service, in: state, &result) { return }
-            var status: JSON = record.status
+            var status: JSON = record.parseStatus()
             var conditions: ConditionList = ConditionList(status["conditions"], now: context.wall)
             conditions.remove(ExposedService.conditionType)
             status["conditions"] = conditions.conditions.isEmpty ? nil : conditions.json

@@ -17,7 +17,7 @@ struct DriverRules {
         var volumes: [String: Set<String>] = Self.volumes(of: pod, in: state).filter {
             Self.isDriver($0.key, for: pod, in: state)
         }
-        for volume in pod.pod.volumes {
+        for volume in pod.parse().volumes {
             guard let driver = volume["csi"].map(CSIVolumeSource.init)?.driver else { continue }
             volumes[driver] = volumes[driver] ?? []
         }
@@ -95,7 +95,7 @@ struct CapacityRule {
             state.csiDriver(named: storage.provisioner).reportsCapacity
         else { return nil }
         places = state.records(state.keys(.csiStorageCapacities, referringTo: storage.record.key))
-            .map { CSIStorageCapacity($0.json) }
+            .map { CSIStorageCapacity($0.parse()) }
             .filter { capacity in
                 capacity.volumeSizeMax.map { $0 >= claim.request } ?? false
             }.compactMap(\.nodeTopology)

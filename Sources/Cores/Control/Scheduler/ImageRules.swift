@@ -11,7 +11,7 @@ enum ImageRules {
 
     /// From 0 to 100 for the Nodes at these positions; empty when no Node has one of the images.
     static func scores(of positions: [Int], for pod: PodRecord, in table: NodeTable) -> [Int64] {
-        let containers: [Container] = pod.pod.initContainers + pod.pod.containers
+        let containers: [Container] = pod.parse().initContainers + pod.parse().containers
         let wanted: [[String]] = containers.map { container in
             names(of: container.image).filter { table.imageCounts[$0] != nil }
         }.filter { !$0.isEmpty }

@@ -11,8 +11,8 @@ extension Scheduler {
         let (nodes, loads) = (state.nodeTable.nodes, state.nodeTable.loads)
         let isPlain: Bool =
             pod.hostPorts.isEmpty && pod.requests.extended.isEmpty && volumes.isEmpty
-            && topology.isEmpty && pod.pod.missingDevices == nil
-        let isChoosy: Bool = NodeAffinity.isSet(in: pod.pod)
+            && topology.isEmpty && pod.parse().missingDevices == nil
+        let isChoosy: Bool = NodeAffinity.isSet(in: pod.parse())
         let hasNominees: Bool = state.hasNominees
         let request: NodeTable.Amounts = NodeTable.Amounts(pod.requests)
         let unsupported: Set<String> = state.unsupportedArchitectures(of: pod)
@@ -25,7 +25,7 @@ extension Scheduler {
             else {
                 return refusals(of: nodes[position], for: pod, volumes, topology, in: state).isEmpty
             }
-            return !isChoosy || NodeAffinity.allows(pod.pod, on: nodes[position])
+            return !isChoosy || NodeAffinity.allows(pod.parse(), on: nodes[position])
         }
     }
 
@@ -38,14 +38,14 @@ extension Scheduler {
         func refusal(_ reason: String) -> [Explain.Refusal] {
             [Explain.Refusal(reason, isResolvable: false)]
         }
-        if let reason: String = pod.pod.missingDevices {
+        if let reason: String = pod.parse().missingDevices {
             return refusal("node(s) cannot provide devices (\(reason))")
         }
         // It would be replaced again, without end.
         if node.isShuttingDown, pod.failover.origin != nil {
             return refusal("node(s) were shutting down")
         }
-        let tolerations = pod.pod.tolerations
+        let tolerations = pod.parse().tolerations
         if node.isUnschedulable {
             let taint = Taint(key: WellKnownTaint.unschedulable, effect: "NoSchedule")
             guard tolerations.contains(where: { $0.tolerates(taint) }) else {
@@ -55,7 +55,7 @@ extension Scheduler {
         if untolerated(state.effectiveTaints(of: node), by: tolerations) {
             return refusal("node(s) had untolerated taint(s)")
         }
-        guard NodeAffinity.allows(pod.pod, on: node) else {
+        guard NodeAffinity.allows(pod.parse(), on: node) else {
             return refusal("node(s) didn't match Pod's node affinity/selector")
         }
         if state.unsupportedArchitectures(of: pod).contains(node.architecture) {

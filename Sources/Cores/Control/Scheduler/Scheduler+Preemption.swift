@@ -50,7 +50,7 @@ extension Scheduler {
     static func room(
         for pod: PodRecord, _ volumes: VolumeRules, _ explain: Explain, in state: ClusterState
     ) -> Room {
-        guard pod.pod.spec["preemptionPolicy"]?.string != "Never" else {
+        guard pod.parse().spec["preemptionPolicy"]?.string != "Never" else {
             return .refused("not eligible due to preemptionPolicy=Never.")
         }
         guard !isAwaitingRoom(pod, explain, in: state) else { return .awaited }

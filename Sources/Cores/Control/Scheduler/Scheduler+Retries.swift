@@ -33,7 +33,7 @@ extension Scheduler {
 
     private static func limitsVolumes(_ node: String, _ state: ClusterState) -> Bool {
         guard let record = state.record(ObjectKey(.csiNodes, name: node)) else { return false }
-        return CSINode(record.json).drivers.contains { $0.volumesMax != nil }
+        return CSINode(record.parse()).drivers.contains { $0.volumesMax != nil }
     }
 
     /// The Nodes on which the Pod took room that may be free now.

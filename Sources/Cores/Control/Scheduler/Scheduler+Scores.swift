@@ -24,7 +24,7 @@ extension Scheduler {
         if let home = table.positions[origin.target ?? origin.node], ready.contains(home) {
             return [home]
         }
-        let images: [String] = pod.pod.images.map(\.reference)
+        let images: [String] = pod.parse().images.map(\.reference)
         // Only `Respread` makes up for a bad place, so other Pods take none to save a pull.
         let candidates: [Int] =
             FailoverClass(of: pod, in: state).policy == .replace
@@ -81,15 +81,15 @@ extension Scheduler {
             for (index, value) in values.enumerated() { scores[index] += weight * value }
         }
         if positions.contains(where: { !loads[$0].isOpen }) {
-            let tolerations: [Toleration] = pod.pod.tolerations
+            let tolerations: [Toleration] = pod.parse().tolerations
             let disliked: [Int64] = positions.map {
                 loads[$0].isOpen ? 0 : dislikedTaints(of: nodes[$0], despite: tolerations)
             }
             add(-Weight.taint, shares(disliked))
         }
-        if NodeAffinity.hasPreference(pod.pod) {
+        if NodeAffinity.hasPreference(pod.parse()) {
             let liked: [Int64] = positions.map {
-                NodeAffinity.preference(of: pod.pod, for: nodes[$0])
+                NodeAffinity.preference(of: pod.parse(), for: nodes[$0])
             }
             add(Weight.affinity, shares(liked))
         }

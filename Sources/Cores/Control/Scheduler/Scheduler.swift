@@ -88,10 +88,10 @@ package enum Scheduler: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard state.isWaiting(key), let pod = state.podWithDocument(key) else { return .nothing }
-        guard pod.pod.schedulerName == name else {
-            return .refused("another scheduler places it: \(pod.pod.schedulerName)")
+        guard pod.parse().schedulerName == name else {
+            return .refused("another scheduler places it: \(pod.parse().schedulerName)")
         }
-        guard pod.pod.spec["schedulingGates"]?.array?.isEmpty ?? true else {
+        guard pod.parse().spec["schedulingGates"]?.array?.isEmpty ?? true else {
             return .refused("its scheduling gates are not all open")
         }
         let volumes = VolumeRules(of: pod, in: state)
@@ -103,12 +103,12 @@ package enum Scheduler: Controller {
             var result = Reconciliation()
             // Marked before it is bound, it is fenced from its start, and can leave a node that
             // dies before it could confirm anything.
-            if pod.mobility == nil, !pod.claims.isEmpty, !pod.pod.isOfStatefulSet,
+            if pod.mobility == nil, !pod.claims.isEmpty, !pod.parse().isOfStatefulSet,
                 case let failover = FailoverClass(of: pod, in: state),
                 failover.policy == .fence, !failover.exclusiveVolumes.isEmpty
             {
                 result.propose(
-                    Mobility.movable.write(on: pod.pod, at: context.wall.rfc3339),
+                    Mobility.movable.write(on: pod.parse(), at: context.wall.rfc3339),
                     why: "it has an exclusive volume")
                 result.requeue(after: .zero)
                 return result
@@ -153,9 +153,10 @@ package enum Scheduler: Controller {
     ) -> Decision {
         let table: NodeTable = state.nodeTable
         var explain = Explain(nodeCount: table.nodes.count)
-        let names = NodeAffinity.names(in: pod.pod)
+        let names = NodeAffinity.names(in: pod.parse())
         let conflict = names?.isEmpty ?? false ? "pod affinity terms conflict" : nil
-        let length = AffinityTerms.areTooLong(in: pod.pod) ? "pod affinity terms are too long" : nil
+        let length =
+            AffinityTerms.areTooLong(in: pod.parse()) ? "pod affinity terms are too long" : nil
         if let refusal = conflict ?? length ?? volumes.refusal {
             explain.whole = refusal
             return .unschedulable(explain)
@@ -233,7 +234,7 @@ package enum Scheduler: Controller {
     private static func condition(
         of pod: PodRecord, _ message: String, _ context: ControlContext
     ) -> JSON? {
-        let old = pod.pod.condition("PodScheduled")
+        let old = pod.parse().condition("PodScheduled")
         guard old?.status != "False" || old?.message != message
             || old?.json["observedGeneration"]?.integer ?? 0 != pod.generation
         else { return nil }

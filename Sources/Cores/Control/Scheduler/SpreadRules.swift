@@ -32,7 +32,7 @@ struct SpreadRules {
     var isEmpty: Bool { constraints.isEmpty }
 
     init(of pod: PodRecord, in state: ClusterState, _ nodes: [NodeRecord]) {
-        let rules = pod.pod.spec["topologySpreadConstraints"]?.array ?? []
+        let rules = pod.parse().spec["topologySpreadConstraints"]?.array ?? []
         constraints = rules.map { Self.constraint($0, pod) }
         // A Node that has not all labels of the rules of one kind is in no domain of any.
         let all = constraints
@@ -81,7 +81,7 @@ struct SpreadRules {
         _ constraint: inout Constraint, _ pod: PodRecord, _ state: ClusterState,
         _ nodes: [NodeRecord]
     ) {
-        let tolerations = pod.pod.tolerations
+        let tolerations = pod.parse().tolerations
         let selected: [PodRecord] =
             constraint.selector.map { state.pods(selectedBy: $0, inNamespace: pod.key.namespace) }
             ?? []
@@ -91,7 +91,7 @@ struct SpreadRules {
         }
         for node in nodes {
             guard let value = node.labels[constraint.topologyKey] else { continue }
-            if constraint.honorsAffinity, !NodeAffinity.allows(pod.pod, on: node) { continue }
+            if constraint.honorsAffinity, !NodeAffinity.allows(pod.parse(), on: node) { continue }
             if constraint.honorsTaints,
                 Scheduler.untolerated(state.effectiveTaints(of: node), by: tolerations)
             {

@@ -113,7 +113,7 @@ struct VictimSearch {
         var allowed: Int64
 
         init(_ record: ObjectRecord) {
-            let json = record.json
+            let json = record.parse()
             isSelective = record.selectors.contains { !$0.isEmpty }
             disrupted = Set(json["status"]?["disruptedPods"]?.object?.map { $0.name } ?? [])
             allowed = json["status"]?["disruptionsAllowed"]?.integer ?? 0

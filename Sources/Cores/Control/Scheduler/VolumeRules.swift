@@ -47,7 +47,7 @@ struct VolumeRules {
 
     /// Why the Pod cannot have the claim, whether it has a volume or not (`podHasPVCs`).
     private func fault(of key: ObjectKey, _ pod: PodRecord) -> String? {
-        let isEphemeral = pod.hasEphemeralClaims && ClaimRecord.isEphemeral(key, in: pod.pod)
+        let isEphemeral = pod.hasEphemeralClaims && ClaimRecord.isEphemeral(key, in: pod.parse())
         guard let claim = state.claim(key) else {
             return isEphemeral
                 ? "waiting for ephemeral volume controller to create the persistentvolumeclaim "
@@ -65,7 +65,7 @@ struct VolumeRules {
         {
             return RestoreHold.message(forClaim: key.name)
         }
-        return isEphemeral ? claim.refusal(of: pod.pod) : nil
+        return isEphemeral ? claim.refusal(of: pod.parse()) : nil
     }
 
     private mutating func take(_ claim: ClaimRecord, _ pod: PodRecord) {

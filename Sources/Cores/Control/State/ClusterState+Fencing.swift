@@ -5,7 +5,7 @@ extension ClusterState {
     /// How long the lost machine of a numbered Pod may still run it (``Fencing``); nil when nobody
     /// can say, as of a machine that is there, and when the Pod is not fenced.
     func fenceTime(of pod: PodRecord, _ context: ControlContext) -> Span? {
-        guard let toleration = pod.pod.fencedAfter, let name = pod.nodeName else { return nil }
+        guard let toleration = pod.parse().fencedAfter, let name = pod.nodeName else { return nil }
         let hasVolumes: Bool = !FailoverClass(of: pod, in: self).exclusiveVolumes.isEmpty
         return fenceTime(ofNode: name, toleration: toleration, hasVolumes: hasVolumes, context)
     }

@@ -226,7 +226,9 @@ extension ClusterState {
         failover.follow(change, pods[key])
         updateTallies(change, object.json)
         leaseHolders.follow(change, at: now)
-        if key.resource == .nodes, let old, Node(old.json).isReady != Node(record.json).isReady {
+        if key.resource == .nodes, let old,
+            Node(old.parse()).isReady != Node(record.parse()).isReady
+        {
             readinessChanges[key.name] = now
         }
         return change
@@ -286,7 +288,7 @@ extension ClusterState {
                 csiVolumesByName[volume.name, default: []].insert(key)
             }
         case .volumeAttachments:
-            attachmentsByNode[VolumeAttachment(record.json).nodeName, default: []].insert(key)
+            attachmentsByNode[VolumeAttachment(record.parse()).nodeName, default: []].insert(key)
         case .customResourceDefinitions:
             let definition = DefinitionRecord(key, object.json)
             definitions[definition.group, default: [:]][key.name] = definition
@@ -314,11 +316,11 @@ extension ClusterState {
 
     /// A Pod with its document, which need not be read anew in the step in which it came.
     func podWithDocument(_ key: ObjectKey) -> PodRecord? {
-        pods[key].map { $0.keeping(fresh[key].map(Pod.init) ?? $0.pod) }
+        pods[key].map { $0.keeping(fresh[key].map(Pod.init) ?? $0.parse()) }
     }
 
     /// An object's document, which need not be read anew in the step in which it came.
-    func document(of record: ObjectRecord) -> JSON { fresh[record.key] ?? record.json }
+    func document(of record: ObjectRecord) -> JSON { fresh[record.key] ?? record.parse() }
 
     /// The step is over.
     mutating func forgetFreshDocuments() { fresh.removeAll(keepingCapacity: true) }
@@ -346,7 +348,8 @@ extension ClusterState {
                 Self.remove(key, from: &csiVolumesByName, at: volume.name)
             }
         case .volumeAttachments:
-            Self.remove(key, from: &attachmentsByNode, at: VolumeAttachment(record.json).nodeName)
+            let node: String = VolumeAttachment(record.parse()).nodeName
+            Self.remove(key, from: &attachmentsByNode, at: node)
         case .customResourceDefinitions:
             definitions[CustomResource.names(ofDefinition: key.name).group]?[key.name] = nil
         case .apiServices: remoteAPIServices.remove(key)

@@ -38,7 +38,7 @@ package struct NodeRecord: Sendable, Equatable {
     private static let podsMaxDefault: Int64 = 110
 
     package init(_ record: ObjectRecord) {
-        let node = Node(record.json)
+        let node = Node(record.parse())
         name = record.key.name
         labels = record.labels
         taints = node.taints

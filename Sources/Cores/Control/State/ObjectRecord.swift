@@ -60,8 +60,8 @@ package final class ObjectRecord: Sendable {
     }
 
     /// The same with its document kept, for who looks at it more than once.
-    func keepingDocument() -> ObjectRecord {
-        if case .text = body { ObjectRecord(self, json) } else { self }
+    func parsed() -> ObjectRecord {
+        if case .text = body { ObjectRecord(self, parse()) } else { self }
     }
 
     private init(_ other: ObjectRecord, _ document: JSON) {
@@ -77,9 +77,9 @@ package final class ObjectRecord: Sendable {
         if let other, other == value { other } else { value }
     }
 
-    /// The document without `metadata.managedFields`. Of Pods and of types that there are many of
-    /// it is read anew each time.
-    package var json: JSON {
+    /// The document without `metadata.managedFields`. Each call parses it, unless its type is kept
+    /// as a value or the record comes from ``parsed()``.
+    package func parse() -> JSON {
         switch body {
         case .value(let json): json
         case .text(let text):
@@ -94,7 +94,12 @@ package final class ObjectRecord: Sendable {
         return json
     }
 
-    package var metadata: ObjectMeta { ObjectMeta(json["metadata"] ?? [:]) }
+    func parseMetadata() -> ObjectMeta { ObjectMeta(parse()["metadata"] ?? [:]) }
+
+    func parseSpec() -> JSON { parse()["spec"] ?? [:] }
+
+    func parseStatus() -> JSON { parse()["status"] ?? [:] }
+
 
     package var controller: OwnerReference? { owners.first(where: \.isController) }
 }

@@ -102,13 +102,13 @@ package final class PodRecord: Sendable {
     /// Counts the changes of what is wished for.
     var generation: Int64 { record.generation }
 
-    /// The whole document, read anew each time unless it is kept.
-    package var pod: Pod { document ?? Pod(record.json) }
+    /// The whole document, parsed by each call unless it is kept.
+    package func parse() -> Pod { document ?? Pod(record.parse()) }
 
     /// The same with its document kept, for who looks at it more than once.
     func keeping(_ document: Pod) -> PodRecord { PodRecord(self, document) }
 
-    var withDocument: PodRecord { keeping(pod) }
+    func parsed() -> PodRecord { keeping(parse()) }
 
     private init(_ other: PodRecord, _ document: Pod) {
         record = other.record

@@ -24,16 +24,16 @@ struct QuotaTally: Sendable {
     private var sums: [String: Sum]
 
     init(of record: ObjectRecord, in state: ClusterState) {
-        quota = ResourceQuota(["spec": record.spec])
+        quota = ResourceQuota(["spec": record.parseSpec()])
         sums = Dictionary(uniqueKeysWithValues: quota.hard.names.map { ($0, Sum()) })
         for resource in state.resources {
             let keys: SortedSet<ObjectKey> = state.keys(resource, inNamespace: record.key.namespace)
             guard !keys.isEmpty, counts(resource) else { continue }
-            for other in state.records(keys) { count(other.json, resource, 1) }
+            for other in state.records(keys) { count(other.parse(), resource, 1) }
         }
     }
 
-    func isFor(_ record: ObjectRecord?) -> Bool { record?.spec == quota.json["spec"] }
+    func isFor(_ record: ObjectRecord?) -> Bool { record?.parseSpec() == quota.json["spec"] }
 
     /// Whether objects of this type take of anything that the quota bounds.
     func counts(_ resource: Resource) -> Bool {
@@ -45,14 +45,15 @@ struct QuotaTally: Sendable {
     /// - Parameter document: of the object after the change.
     mutating func follow(_ change: ObjectChange, _ document: JSON?) {
         guard counts(change.key.resource) else { return }
-        if let old = change.old { count(old.json, change.key.resource, -1) }
+        if let old = change.old { count(old.parse(), change.key.resource, -1) }
         if let document { count(document, change.key.resource, 1) }
     }
 
     /// - Parameter overdue: Pods that take nothing any more, although they still exist.
     func used(without overdue: [PodRecord], at wall: WallTime) -> ResourceList {
         var tally: QuotaTally = self
-        for document in counts(.pods) ? overdue.map(\.pod.json) : [] {
+        for pod in overdue where counts(.pods) {
+            let document: JSON = pod.parse().json
             tally.count(document, .pods, -1)
             tally.count(document, .pods, 1, at: wall)
         }

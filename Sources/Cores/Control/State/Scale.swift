@@ -25,12 +25,13 @@ extension ClusterState {
         let resource = record.key.resource
         if Self.workloads.contains(resource) {
             return Scale(
-                replicas: record.spec["replicas"]?.integer ?? 1, selector: record.podSelector)
+                replicas: record.parseSpec()["replicas"]?.integer ?? 1,
+                selector: record.podSelector)
         }
         guard resource.isCustom, let definition = definition(resource.definition) else {
             return nil
         }
-        let document = record.json
+        let document = record.parse()
         guard let paths = definition.scale(of: document) else { return nil }
         let text = document[path: paths.labelSelector]?.string ?? ""
         return Scale(

@@ -14,7 +14,10 @@ package struct SortedSet<Element: Comparable & Sendable>: Sendable {
     var first: Element? { runs.first?.first }
 
     package mutating func insert(_ element: Element) {
-        guard !isEmpty else { return (runs, count) = ([[element]], 1) }
+        guard !isEmpty else {
+            (runs, count) = ([[element]], 1)
+            return
+        }
         let (run, place, isFound): (Int, Int, Bool) = locate(element)
         guard !isFound else { return }
         runs[run].insert(element, at: place)

@@ -22,7 +22,7 @@ package enum AttachController: Controller {
             volumes = state.csiVolume(of: ClaimRecord(record)).map { [$0] } ?? []
         case .persistentVolumes: volumes = state.csiVolume(change.key).map { [$0] } ?? []
         case .volumeAttachments:
-            guard let volume = state.csiVolume(of: VolumeAttachment(record.json)) else {
+            guard let volume = state.csiVolume(of: VolumeAttachment(record.parse())) else {
                 // Another PersistentVolume may name the same volume, and have waited for this.
                 return change.new == nil ? state.csiVolumesByName.keys.map(key) : []
             }
@@ -53,7 +53,7 @@ package enum AttachController: Controller {
         var attachments: [String: VolumeAttachment] = [:]
         for node in state.attachmentsByNode.keys {
             attachments[node] = state.record(first.attachment(on: node))
-                .map { VolumeAttachment($0.json) }
+                .map { VolumeAttachment($0.parse()) }
         }
         var result: Reconciliation = Reconciliation()
         var holders: Set<String> = Set(attachments.keys)

@@ -7,7 +7,7 @@ struct CSIVolume {
     let source: CSIVolumeSource
 
     init?(_ volume: VolumeRecord) {
-        guard let json = volume.record.spec["csi"] else { return nil }
+        guard let json = volume.record.parseSpec()["csi"] else { return nil }
         self.volume = volume
         source = CSIVolumeSource(json)
     }
@@ -58,11 +58,11 @@ extension ClusterState {
 
     func attachments(onNode name: String) -> [VolumeAttachment] {
         (attachmentsByNode[name] ?? []).sorted().compactMap { record($0) }
-            .map { VolumeAttachment($0.json) }
+            .map { VolumeAttachment($0.parse()) }
     }
 
     func csiDriver(named name: String) -> CSIDriver {
-        CSIDriver(record(ObjectKey(.csiDrivers, name: name))?.json ?? [:])
+        CSIDriver(record(ObjectKey(.csiDrivers, name: name))?.parse() ?? [:])
     }
 
     /// Whether a detach keeps a node from writing even if that node does not respond.
@@ -81,7 +81,7 @@ extension ClusterState {
     /// Nil unless the driver has registered with the node's kubelet.
     func csiDriver(named name: String, on node: String) -> CSINode.Driver? {
         record(ObjectKey(.csiNodes, name: node))
-            .flatMap { CSINode($0.json).drivers.first { $0.name == name } }
+            .flatMap { CSINode($0.parse()).drivers.first { $0.name == name } }
     }
 
     /// Whether the node lacks the driver for good, since a worker gets no key of Ceph (decision

@@ -67,7 +67,7 @@ extension ClaimController {
         var spec: JSON = [
             "accessModes": .array(claim.accessModes.map { .string($0) }),
             "capacity": [
-                "storage": claim.record.spec["resources"]?["requests"]?["storage"] ?? "0"
+                "storage": claim.record.parseSpec()["resources"]?["requests"]?["storage"] ?? "0"
             ],
             "claimRef": claim.reference,
             "persistentVolumeReclaimPolicy": .string(storage.reclaimPolicy),

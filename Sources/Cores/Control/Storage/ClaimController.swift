@@ -57,7 +57,7 @@ package enum ClaimController: Controller {
     private static func bind(_ claim: ClaimRecord, _ volume: VolumeRecord) -> Reconciliation {
         var result = Reconciliation()
         if volume.claimUID != claim.uid {
-            var document = volume.record.json
+            var document = volume.record.parse()
             document[path: ["spec", "claimRef"]] = claim.reference
             if volume.claim == nil {
                 document[path: ["metadata", "annotations", ClaimRecord.boundByController]] = "yes"
@@ -81,7 +81,7 @@ package enum ClaimController: Controller {
         } else if claim.phase != "Bound" {
             var status: JSON = [
                 "phase": "Bound", "accessModes": .array(volume.accessModes.map { .string($0) }),
-                "capacity": volume.record.spec["capacity"] ?? [:],
+                "capacity": volume.record.parseSpec()["capacity"] ?? [:],
             ]
             // The kubelet grows the file system only of a claim that is smaller than its volume.
             if let size = volume.sizeBeforeResize { status["capacity"]?["storage"] = .string(size) }

@@ -21,7 +21,7 @@ package enum DetachController: Controller {
         switch change.key.resource {
         case .nodes: return [change.key]
         case .volumeAttachments:
-            return change.record.map { [.node(VolumeAttachment($0.json).nodeName)] } ?? []
+            return change.record.map { [.node(VolumeAttachment($0.parse()).nodeName)] } ?? []
         case .pods:
             nodes = [state.pod(change.key), change.oldPod].compactMap {
                 $0?.claims.isEmpty == false ? $0?.nodeName : nil
@@ -36,7 +36,7 @@ package enum DetachController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        let node: Node = Node(state.record(key)?.json ?? [:])
+        let node: Node = Node(state.record(key)?.parse() ?? [:])
         let attachments: [VolumeAttachment] = state.attachments(onNode: key.name).filter {
             $0.hasDerivedName && !$0.isBeingDeleted && !state.isDeletionUnderWay(uid: $0.uid)
         }

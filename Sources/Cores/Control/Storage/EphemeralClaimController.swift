@@ -23,7 +23,7 @@ package enum EphemeralClaimController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         guard let record = state.record(key), !record.isBeingDeleted else { return .nothing }
-        let pod = Pod(record.json)
+        let pod = Pod(record.parse())
         guard !pod.isFinished else { return .nothing }
         var result = Reconciliation()
         for volume in pod.volumes {

@@ -62,6 +62,6 @@ package enum StorageProtectionController: Controller {
 
     /// Whether only finalizers keep a Pod. One may be waiting for the claims that it owns.
     private static func isShutDown(_ pod: PodRecord) -> Bool {
-        pod.isBeingDeleted && pod.pod.metadata.deletionGracePeriodSeconds == 0
+        pod.isBeingDeleted && pod.parse().metadata.deletionGracePeriodSeconds == 0
     }
 }

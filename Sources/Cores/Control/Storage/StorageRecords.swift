@@ -6,8 +6,8 @@ import Objects
 extension ObjectRecord {
     /// The class of a claim or volume. It stood in an annotation once, which still comes first.
     fileprivate var storageClassName: String? {
-        let old = json["metadata"]?["annotations"]?["volume.beta.kubernetes.io/storage-class"]
-        return old?.string ?? spec["storageClassName"]?.string
+        let old = parse()["metadata"]?["annotations"]?["volume.beta.kubernetes.io/storage-class"]
+        return old?.string ?? parseSpec()["storageClassName"]?.string
     }
 
     /// A volume refers to its claim, or to its class while it is free. An unbound claim refers to
@@ -61,24 +61,25 @@ struct ClaimRecord {
     var uid: String { record.uid }
     /// Nil when the claim leaves the choice to the cluster's default class.
     var className: String? { record.storageClassName }
-    var accessModes: [String] { record.spec["accessModes"].strings }
-    var volumeMode: String { record.spec["volumeMode"]?.string ?? "Filesystem" }
-    var attributesClass: String { record.spec["volumeAttributesClassName"]?.string ?? "" }
-    var volumeName: String { record.spec["volumeName"]?.string ?? "" }
-    var phase: String { record.status["phase"]?.string ?? "Pending" }
-    var annotations: [String: String] { record.metadata.annotations }
+    var accessModes: [String] { record.parseSpec()["accessModes"].strings }
+    var volumeMode: String { record.parseSpec()["volumeMode"]?.string ?? "Filesystem" }
+    var attributesClass: String { record.parseSpec()["volumeAttributesClassName"]?.string ?? "" }
+    var volumeName: String { record.parseSpec()["volumeName"]?.string ?? "" }
+    var phase: String { record.parseStatus()["phase"]?.string ?? "Pending" }
+    var annotations: [String: String] { record.parseMetadata().annotations }
     var selectedNode: String? { annotations[Self.selectedNode] }
-    var restoreHold: RestoreHold? { RestoreHold(of: record.json) }
+    var restoreHold: RestoreHold? { RestoreHold(of: record.parse()) }
     /// The volume is the claim's and the claim the volume's.
     var isBound: Bool { !volumeName.isEmpty && annotations[Self.bindCompleted] != nil }
 
     var request: Quantity {
-        (record.spec["resources"]?["requests"]?["storage"]?.string).flatMap(Quantity.init) ?? .zero
+        (record.parseSpec()["resources"]?["requests"]?["storage"]?.string)
+            .flatMap(Quantity.init) ?? .zero
     }
 
     /// What its volume had when it was last looked at.
     var capacity: Quantity {
-        (record.status["capacity"]?["storage"]?.string).flatMap(Quantity.init) ?? .zero
+        (record.parseStatus()["capacity"]?["storage"]?.string).flatMap(Quantity.init) ?? .zero
     }
 
     /// Why an ephemeral volume of the Pod cannot have the claim (`ephemeral.VolumeIsForPod`).
@@ -93,7 +94,7 @@ struct ClaimRecord {
         [
             "apiVersion": "v1", "kind": "PersistentVolumeClaim",
             "namespace": .string(key.namespace), "name": .string(key.name), "uid": .string(uid),
-            "resourceVersion": .string(record.metadata.resourceVersion),
+            "resourceVersion": .string(record.parseMetadata().resourceVersion),
         ]
     }
 }
@@ -106,28 +107,32 @@ struct VolumeRecord {
 
     var key: ObjectKey { record.key }
     var className: String { record.storageClassName ?? "" }
-    var accessModes: [String] { record.spec["accessModes"].strings }
-    var volumeMode: String { record.spec["volumeMode"]?.string ?? "Filesystem" }
-    var phase: String { record.status["phase"]?.string ?? "Pending" }
-    var attributesClass: String { record.spec["volumeAttributesClassName"]?.string ?? "" }
-    var reclaimPolicy: String { record.spec["persistentVolumeReclaimPolicy"]?.string ?? "Retain" }
-    var claimUID: String { record.spec["claimRef"]?["uid"]?.string ?? "" }
+    var accessModes: [String] { record.parseSpec()["accessModes"].strings }
+    var volumeMode: String { record.parseSpec()["volumeMode"]?.string ?? "Filesystem" }
+    var phase: String { record.parseStatus()["phase"]?.string ?? "Pending" }
+    var attributesClass: String { record.parseSpec()["volumeAttributesClassName"]?.string ?? "" }
+    var reclaimPolicy: String {
+        record.parseSpec()["persistentVolumeReclaimPolicy"]?.string ?? "Retain"
+    }
+    var claimUID: String { record.parseSpec()["claimRef"]?["uid"]?.string ?? "" }
     /// Whether it was made for its claim.
-    var isProvisioned: Bool { record.metadata.annotations[LocalProvisioner.provisionedBy] != nil }
+    var isProvisioned: Bool {
+        record.parseMetadata().annotations[LocalProvisioner.provisionedBy] != nil
+    }
 
     var capacity: Quantity {
-        (record.spec["capacity"]?["storage"]?.string).flatMap(Quantity.init) ?? .zero
+        (record.parseSpec()["capacity"]?["storage"]?.string).flatMap(Quantity.init) ?? .zero
     }
 
     /// What external-resizer has noted on a volume whose file system is yet to grow.
     var sizeBeforeResize: String? {
-        record.metadata.annotations["volume.alpha.kubernetes.io/pre-resize-capacity"]
+        record.parseMetadata().annotations["volume.alpha.kubernetes.io/pre-resize-capacity"]
             .flatMap { Quantity($0) == nil ? nil : $0 }
     }
 
     /// The claim that the volume is for; nil when it is free.
     var claim: ObjectKey? {
-        guard let reference = record.spec["claimRef"], let name = reference["name"]?.string
+        guard let reference = record.parseSpec()["claimRef"], let name = reference["name"]?.string
         else { return nil }
         return ObjectKey(
             .persistentVolumeClaims, namespace: reference["namespace"]?.string ?? "", name: name)
@@ -153,7 +158,7 @@ struct VolumeRecord {
     /// Whether the claim could be bound to it (`volume.FindMatchingVolume`).
     func satisfies(_ claim: ClaimRecord) -> Bool {
         guard mismatch(with: claim) == nil else { return false }
-        guard let selector = claim.record.spec["selector"] else { return true }
+        guard let selector = claim.record.parseSpec()["selector"] else { return true }
         return LabelSelector(selector).matches(record.labels)
     }
 
@@ -182,7 +187,7 @@ struct VolumeRecord {
 
     /// Whether the Node reaches it (`spec.nodeAffinity`).
     func isReachable(from node: NodeRecord) -> Bool {
-        guard let required = record.spec["nodeAffinity"]?["required"] else { return true }
+        guard let required = record.parseSpec()["nodeAffinity"]?["required"] else { return true }
         return NodeAffinity.matches(selector: required, node)
     }
 }
@@ -195,21 +200,21 @@ struct ClassRecord {
     let record: ObjectRecord
 
     var name: String { record.key.name }
-    var provisioner: String { record.json["provisioner"]?.string ?? "" }
-    var reclaimPolicy: String { record.json["reclaimPolicy"]?.string ?? "Delete" }
+    var provisioner: String { record.parse()["provisioner"]?.string ?? "" }
+    var reclaimPolicy: String { record.parse()["reclaimPolicy"]?.string ?? "Delete" }
     /// Volumes are chosen only when a Pod that uses them is placed.
     var waitsForConsumer: Bool {
-        record.json["volumeBindingMode"]?.string == "WaitForFirstConsumer"
+        record.parse()["volumeBindingMode"]?.string == "WaitForFirstConsumer"
     }
     var isMarkedAsDefault: Bool {
-        let annotations: [String: String] = record.metadata.annotations
+        let annotations: [String: String] = record.parseMetadata().annotations
         return [Self.isDefault, Self.wasDefault].contains { annotations[$0] == "true" }
     }
     var makesVolumes: Bool { provisioner != "kubernetes.io/no-provisioner" }
 
     /// Whether volumes may be made for the Node (`allowedTopologies`).
     func allows(_ node: NodeRecord) -> Bool {
-        guard let terms = record.json["allowedTopologies"]?.array, !terms.isEmpty else {
+        guard let terms = record.parse()["allowedTopologies"]?.array, !terms.isEmpty else {
             return true
         }
         return terms.contains { term in

@@ -49,11 +49,11 @@ package enum VolumeController: Controller {
     /// Why nobody can do with a released volume what its policy says. Whoever made a volume removes
     /// it, and so do drivers.
     private static func reclaimFailure(of volume: VolumeRecord) -> String? {
-        let maker = volume.record.metadata.annotations[LocalProvisioner.provisionedBy] ?? ""
+        let maker = volume.record.parseMetadata().annotations[LocalProvisioner.provisionedBy] ?? ""
         switch volume.reclaimPolicy {
         case "Recycle": return "No recycler plugin found for the volume!"
-        case "Delete" where maker.isEmpty && volume.record.spec["csi"] == nil:
-            if let path = volume.record.spec["hostPath"]?["path"]?.string,
+        case "Delete" where maker.isEmpty && volume.record.parseSpec()["csi"] == nil:
+            if let path = volume.record.parseSpec()["hostPath"]?["path"]?.string,
                 !path.hasBytePrefix("/tmp/")
             {
                 return "host_path deleter only supports /tmp/.+ but received provided \(path)"
@@ -78,7 +78,7 @@ package enum VolumeController: Controller {
         else { return nil }
         let mark = ClaimRecord.boundByController
         var patch: JSON = ["metadata": ["uid": .string(volume.record.uid)]]
-        if volume.record.metadata.annotations[mark] == nil {
+        if volume.record.parseMetadata().annotations[mark] == nil {
             patch["spec"] = ["claimRef": ["uid": .null]]
         } else {
             patch[path: ["metadata", "annotations", mark]] = .null

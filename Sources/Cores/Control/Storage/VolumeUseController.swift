@@ -20,9 +20,9 @@ package enum VolumeUseController: Controller {
         var result: Reconciliation = Reconciliation()
         for claim in pod.claims.compactMap(state.claim) {
             guard let volume = state.volume(of: claim)?.record,
-                let node = LocalProvisioner.node(of: volume.json), node == pod.nodeName,
-                volume.metadata.annotations[LocalProvisioner.createdAnnotation] == nil,
-                hasRun(pod.pod, on: claim)
+                let node = LocalProvisioner.node(of: volume.parse()), node == pod.nodeName,
+                volume.parseMetadata().annotations[LocalProvisioner.createdAnnotation] == nil,
+                hasRun(pod.parse(), on: claim)
             else { continue }
             let mark: JSON = [LocalProvisioner.createdAnnotation: "true"]
             result.propose(

@@ -78,7 +78,7 @@ package struct ServerCore: NodeRole {
     }
 
     mutating func sayGoodbye(at now: Instant) {
-        if raft.isOnlyVoter, !control.state.fencedPods.isEmpty {
+        if raft.isOnlyVoter, !control.state.parseFencedPods().isEmpty {
             goodbyeAt = now + .seconds(2)
             return tellSoleVoter(at: now)
         }
