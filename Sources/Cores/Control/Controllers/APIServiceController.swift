@@ -15,14 +15,15 @@ package enum APIServiceController: Controller {
         case .customResourceDefinitions:
             let group = CustomResource.names(ofDefinition: key.name).group
             let versions = state.definition(key)?.resource?.servedVersions ?? []
-            let known = state.keys(.apiServices).filter { $0.name.hasByteSuffix("." + group) }
+            let known: [ObjectKey] = Array(state.index[.serving(group: group)])
             return known + versions.map { ObjectKey(.apiServices, name: "\($0).\(group)") }
         case .services:
-            return state.apiServices(behind: key)
+            return state.keys(.apiServices, referringTo: key)
         case .endpointSlices:
             guard let name = change.record?.labels[EndpointSlices.serviceLabel] else { return [] }
-            return state.apiServices(
-                behind: ObjectKey(.services, namespace: key.namespace, name: name))
+            return state.keys(
+                .apiServices,
+                referringTo: ObjectKey(.services, namespace: key.namespace, name: name))
         default:
             return []
         }
@@ -48,8 +49,8 @@ package enum APIServiceController: Controller {
                     .delete(key, uid: record.uid), why: "no custom resource has that version")
                 return result
             }
-            if record.json["spec"] != wanted["spec"] {
-                var document = record.json
+            if record.parse()["spec"] != wanted["spec"] {
+                var document = record.parse()
                 document["spec"] = wanted["spec"]
                 result.propose(.update(.apiServices, document), why: "it is kept as it was made")
                 return result
@@ -84,7 +85,7 @@ package enum APIServiceController: Controller {
         _ record: ObjectRecord, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         var result = Reconciliation()
-        let document = record.json
+        let document = record.parse()
         let finding: Finding
         if let served = RemoteGroupVersion(apiService: document) {
             guard let found = find(served, record.key, in: state, context, &result) else {
@@ -101,7 +102,7 @@ package enum APIServiceController: Controller {
         conditions.set(
             "Available", finding.isAvailable ? "True" : "False", reason: finding.reason,
             message: finding.message, renewing: isNews)
-        var status = record.status
+        var status = record.parseStatus()
         status["conditions"] = conditions.json
         result.proposeStatus(status, of: record, why: "its server was looked for")
         return result
@@ -137,24 +138,26 @@ package enum APIServiceController: Controller {
         guard let service = state.record(served.service) else {
             throw Finding(reason: "ServiceNotFound", message: "\(place) is not present")
         }
-        guard service.spec["type"]?.string != "ExternalName" else {
-            let host = service.spec["externalName"]?.string ?? ""
+        guard service.parseSpec()["type"]?.string != "ExternalName" else {
+            let host = service.parseSpec()["externalName"]?.string ?? ""
             return [ExtensionServer.Address(host: host, port: served.port)]
         }
-        let ports = service.spec["ports"]?.array ?? []
+        let ports = service.parseSpec()["ports"]?.array ?? []
         guard let port = ports.first(where: { $0["port"]?.integer == Int64(served.port) }) else {
             throw Finding(
                 reason: "ServicePortError",
                 message: "\(place) is not listening on port \(served.port)")
         }
-        let slices = state.records(.endpointSlices, inNamespace: served.service.namespace)
-            .filter { $0.labels[EndpointSlices.serviceLabel] == served.service.name }
+        let label: LabelSelector.Label = .init(
+            name: EndpointSlices.serviceLabel, value: served.service.name)
+        let slices: [ObjectRecord] = state.records(
+            state.index[.labelled(.init(.endpointSlices, served.service.namespace), label)])
         guard !slices.isEmpty else {
             throw Finding(
                 reason: "EndpointsNotFound", message: "cannot find endpointslices for \(place)")
         }
         let portName = port["name"]?.string ?? ""
-        let addresses = slices.flatMap { ready($0.json, portName) }
+        let addresses = slices.flatMap { ready($0.parse(), portName) }
         guard !addresses.isEmpty else {
             throw Finding(
                 reason: "MissingEndpoints",

@@ -16,7 +16,7 @@ extension BootstrapController {
         let home = state.record(ObjectKey(.namespaces, name: dnsService.namespace))
         guard let home, !home.isBeingDeleted else { return }
         if let service = state.record(dnsService) {
-            guard service.selector.isEmpty else { return leaveDNS(in: state, &result) }
+            guard service.selectors.isEmpty else { return leaveDNS(in: state, &result) }
         } else {
             result.propose(
                 .create(.services, service(in: state, context)), why: "every cluster has it")
@@ -60,7 +60,8 @@ extension BootstrapController {
         ]
         // Where most clusters have it, unless another Service took the address first.
         if let address = context.configuration.serviceCIDR.address(at: 10)?.description {
-            let holder = state.record(ObjectKey(.ipAddresses, name: address))?.spec["parentRef"]
+            let holder = state.record(ObjectKey(.ipAddresses, name: address))?
+                .parseSpec()["parentRef"]
             let isOwn =
                 holder?["namespace"]?.string == dnsService.namespace
                 && holder?["name"]?.string == dnsService.name

@@ -22,17 +22,18 @@ package enum DisruptionController: Controller {
         case .podDisruptionBudgets: return [change.key]
         case .pods:
             let labels = [change.old, change.new].compactMap { $0?.labels }
-            let budgets = state.records(.podDisruptionBudgets, inNamespace: namespace)
-                .filter { budget in labels.contains { selects(budget, $0) } }.map(\.key)
+            let budgets: [ObjectKey] = Set(labels).flatMap {
+                state.keys(.podDisruptionBudgets, selecting: $0, inNamespace: namespace)
+            }
             let isDisrupted = state.pod(change.key)?.disruptedSince != nil
             return isDisrupted ? budgets + [change.key] : budgets
         case .nodes: return change.changesNodeReadiness ? state.keys(.podDisruptionBudgets) : []
         case .replicaSets, .replicationControllers, .deployments, .statefulSets:
             guard change.old?.generation != change.new?.generation else { return [] }
-            return state.records(.podDisruptionBudgets, inNamespace: namespace).map(\.key)
+            return budgets(ofWorkload: change, in: state)
         default:
             guard change.key.resource.isCustom else { return [] }
-            let budgets = state.records(.podDisruptionBudgets, inNamespace: namespace).map(\.key)
+            let budgets: [ObjectKey] = budgets(ofWorkload: change, in: state)
             let isScaled =
                 !budgets.isEmpty
                 && change.old.flatMap(state.scale)?.replicas
@@ -41,15 +42,21 @@ package enum DisruptionController: Controller {
         }
     }
 
-    /// A budget without a selector has no Pods; one with an empty selector has all.
-    static func selects(_ budget: ObjectRecord, _ labels: [String: String]) -> Bool {
-        budget.spec["selector"].map { LabelSelector($0).matches(labels) } ?? false
+    /// The budgets of the Pods that an object controls, itself or through ReplicaSets.
+    private static func budgets(
+        ofWorkload change: ObjectChange, in state: ClusterState
+    ) -> [ObjectKey] {
+        let namespace: String = change.key.namespace
+        guard !state.keys(.podDisruptionBudgets, inNamespace: namespace).isEmpty else { return [] }
+        let owners: [String] = Set([change.old?.uid, change.new?.uid].compactMap { $0 })
+            .flatMap { [$0] + state.records(.replicaSets, controlledBy: $0).map(\.uid) }
+        return Set(owners.flatMap(state.pods(controlledBy:)).map(\.labels)).flatMap {
+            state.keys(.podDisruptionBudgets, selecting: $0, inNamespace: namespace)
+        }
     }
 
     private static func members(of budget: ObjectRecord, in state: ClusterState) -> [PodRecord] {
-        guard let selector = budget.spec["selector"] else { return [] }
-        return state.pods(
-            selectedBy: LabelSelector(selector), inNamespace: budget.key.namespace)
+        budget.selectors.flatMap { state.pods(selectedBy: $0, inNamespace: budget.key.namespace) }
     }
 
     package static func reconcile(
@@ -79,13 +86,14 @@ package enum DisruptionController: Controller {
 
     /// Whether the bound depends on how many Pods their controllers want.
     private static func needsScale(_ budget: ObjectRecord) -> Bool {
-        budget.spec["maxUnavailable"] != nil || budget.spec["minAvailable"]?.string != nil
+        let spec: JSON = budget.parseSpec()
+        return spec["maxUnavailable"] != nil || spec["minAvailable"]?.string != nil
     }
 
     private static func warnOfUnmanaged(
         _ budget: ObjectRecord, _ result: inout Reconciliation
     ) {
-        let selector = LabelSelector(budget.spec["selector"] ?? [:]).goText
+        let selector = LabelSelector(budget.parseSpec()["selector"] ?? [:]).goText
         let message =
             "Pods selected by this PodDisruptionBudget (selector: \(selector)) were found to be "
             + "unmanaged. As a result, the status of the PDB cannot be calculated correctly, which "
@@ -124,7 +132,7 @@ package enum DisruptionController: Controller {
     ) {
         let (expected, desired) = expectation
         var granted: JSON = .object([:])
-        let disrupted = budget.status["disruptedPods"]?.object ?? JSONObject()
+        let disrupted = budget.parseStatus()["disruptedPods"]?.object ?? JSONObject()
         let byName = disrupted.isEmpty
             ? [:] : Dictionary(pods.map { ($0.key.name, $0) }) { first, _ in first }
         for (name, time) in disrupted {
@@ -149,7 +157,7 @@ package enum DisruptionController: Controller {
                 && granted[$0.key.name] == nil
         }
         let allowed = expected > 0 ? max(0, healthy - desired) : 0
-        var status = budget.status
+        var status = budget.parseStatus()
         status["currentHealthy"] = .integer(Int64(healthy))
         status["desiredHealthy"] = .integer(Int64(desired))
         status["expectedPods"] = .integer(Int64(expected))
@@ -167,7 +175,7 @@ package enum DisruptionController: Controller {
         _ budget: ObjectRecord, _ message: String, _ context: ControlContext,
         _ result: inout Reconciliation
     ) {
-        var status = budget.status
+        var status = budget.parseStatus()
         status["disruptionsAllowed"] = 0
         status["conditions"] = conditions(
             of: budget, isAllowed: false, reason: "SyncFailed", message: message, context)
@@ -185,7 +193,7 @@ package enum DisruptionController: Controller {
         _ context: ControlContext
     ) -> JSON {
         let type = "DisruptionAllowed"
-        var list = ConditionList(budget.status["conditions"], now: context.wall)
+        var list = ConditionList(budget.parseStatus()["conditions"], now: context.wall)
         list.set(type, isAllowed ? "True" : "False", reason: reason, message: message)
         return .array(
             list.conditions.map { condition in
@@ -201,11 +209,11 @@ package enum DisruptionController: Controller {
     private static func expectation(
         of budget: ObjectRecord, _ pods: [PodRecord], in state: ClusterState
     ) throws(Fault) -> (expected: Int, desired: Int) {
-        if let bound = budget.spec["maxUnavailable"] {
+        if let bound = budget.parseSpec()["maxUnavailable"] {
             let expected = try scale(of: pods, in: state)
             return (expected, max(0, expected - IntOrPercent.resolve(bound, of: expected)))
         }
-        guard let bound = budget.spec["minAvailable"] else { return (pods.count, 0) }
+        guard let bound = budget.parseSpec()["minAvailable"] else { return (pods.count, 0) }
         if bound.integer != nil { return (pods.count, IntOrPercent.resolve(bound, of: 0)) }
         let expected = try scale(of: pods, in: state)
         return (expected, IntOrPercent.resolve(bound, of: expected))

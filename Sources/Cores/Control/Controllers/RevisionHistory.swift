@@ -18,24 +18,26 @@ struct RevisionHistory {
     init(of owner: ObjectRecord, hashLabel: String, in state: ClusterState) {
         self.owner = owner
         self.hashLabel = hashLabel
-        let selector = owner.podSelector
-        let all = state.records(.controllerRevisions, inNamespace: owner.key.namespace)
-            .filter { !$0.isBeingDeleted && !state.isDeletionUnderWay(uid: $0.uid) }
-        revisions = all.filter { $0.controller?.uid == owner.uid }.sorted {
+        func stays(_ revision: ObjectRecord) -> Bool {
+            !revision.isBeingDeleted && !state.isDeletionUnderWay(uid: revision.uid)
+                && revision.key.namespace == owner.key.namespace
+        }
+        let owned: [ObjectRecord] = state.records(.controllerRevisions, controlledBy: owner.uid)
+        revisions = owned.filter(stays).sorted {
             let (left, right) = (Self.number(of: $0), Self.number(of: $1))
             return left != right ? left < right : $0.key < $1.key
         }
-        orphans = all.filter { $0.controller == nil && selector.matches($0.labels) }
+        orphans = state.orphans(.controllerRevisions, for: owner).filter(stays)
     }
 
     /// Below the highest that there is, whatever somebody wrote, so that there is a next one.
     static func number(of revision: ObjectRecord) -> Int64 {
-        min(revision.json["revision"]?.integer ?? 0, .max - 1)
+        min(revision.parse()["revision"]?.integer ?? 0, .max - 1)
     }
 
     /// The template that a revision keeps.
     static func template(of revision: ObjectRecord) -> JSON {
-        var template = revision.json["data"]?["spec"]?["template"] ?? [:]
+        var template = revision.parse()["data"]?["spec"]?["template"] ?? [:]
         template["$patch"] = JSON?.none
         return template
     }
@@ -52,7 +54,7 @@ struct RevisionHistory {
             }
             return nil
         }
-        let template = owner.spec["template"] ?? [:]
+        let template = owner.parseSpec()["template"] ?? [:]
         let equal = revisions.last { Rollout.templates(Self.template(of: $0), equal: template) }
         guard let equal else {
             create(template, in: state, &result)
@@ -70,7 +72,7 @@ struct RevisionHistory {
     private func create(
         _ template: JSON, in state: ClusterState, _ result: inout Reconciliation
     ) {
-        let collisions = owner.status["collisionCount"]?.integer ?? 0
+        let collisions = owner.parseStatus()["collisionCount"]?.integer ?? 0
         let hash = TemplateHash.text(of: template, collisions: collisions)
         let key = ObjectKey(
             .controllerRevisions, namespace: owner.key.namespace,
@@ -96,7 +98,7 @@ struct RevisionHistory {
             "name": .string(key.name), "namespace": .string(key.namespace), "labels": labels,
             "ownerReferences": [owner.controllerReference],
         ]
-        if let annotations = owner.json["metadata"]?["annotations"] {
+        if let annotations = owner.parse()["metadata"]?["annotations"] {
             metadata["annotations"] = annotations
         }
         let number = (revisions.last.map(Self.number) ?? 0) + 1
@@ -126,7 +128,7 @@ struct RevisionHistory {
     /// Deletes the oldest revisions that no Pod has, beyond `revisionHistoryLimit`; all stay when
     /// that is negative.
     func truncate(keeping live: Set<String>, _ result: inout Reconciliation) {
-        let limit = Int(clamping: owner.spec["revisionHistoryLimit"]?.integer ?? 10)
+        let limit = Int(clamping: owner.parseSpec()["revisionHistoryLimit"]?.integer ?? 10)
         guard limit >= 0 else { return }
         let idle = revisions.filter { !live.contains($0.key.name) }
         for revision in idle.dropLast(min(limit, idle.count)) {

@@ -21,7 +21,13 @@ package enum StatefulSetController: Controller {
             return state.keepers(of: change, .statefulSets)
         // A Pod waits until the claim of its predecessor is gone.
         case .persistentVolumeClaims where change.new == nil:
-            return state.records(.statefulSets, inNamespace: change.key.namespace).map(\.key)
+            // It is named TEMPLATE-SET-ORDINAL, and the first two may contain dashes.
+            let parts: [Substring] = change.key.name.splitBytes(
+                separator: "-", omittingEmptySubsequences: false)
+            return parts.indices.dropFirst().dropLast().map { first in
+                let name: String = parts[first...].dropLast().joined(separator: "-")
+                return ObjectKey(.statefulSets, namespace: change.key.namespace, name: name)
+            }
         default: return []
         }
     }
@@ -37,7 +43,7 @@ package enum StatefulSetController: Controller {
                 of: set, hashLabel: "controller.kubernetes.io/hash", in: state)
             guard let update = history.current(in: state, &result), result.proposals.isEmpty
             else { return }
-            let recorded = set.status["currentRevision"]?.string ?? ""
+            let recorded = set.parseStatus()["currentRevision"]?.string ?? ""
             let plan = StatefulPlan(
                 set, members, current: history.named(recorded) ?? update, update: update,
                 in: state, context)

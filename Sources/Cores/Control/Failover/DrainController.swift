@@ -24,11 +24,10 @@ package enum DrainController: Controller {
         else { return .nothing }
         let isNeeded: Bool =
             state.mayAwaitReplacement(pod)
-            && state.services(selecting: pod.labels, inNamespace: key.namespace)
-                .contains { !hasReadyPod($0, in: state) }
+            && state.services(selecting: pod).contains { !hasReadyPod($0, in: state) }
         var result: Reconciliation = Reconciliation()
         if isNeeded { result.requeue(after: recheckPeriod) }
-        guard isNeeded != pod.pod.awaitsReplacement else { return result }
+        guard isNeeded != pod.parse().awaitsReplacement else { return result }
         let message: String =
             isNeeded
             ? "The Pod serves until its replacement is Ready: a Service has no other endpoint."
@@ -44,8 +43,7 @@ package enum DrainController: Controller {
     }
 
     private static func hasReadyPod(_ service: ObjectKey, in state: ClusterState) -> Bool {
-        let selector: [(String, String)] = state.record(service)?.selector ?? []
-        return state.pods(withLabels: selector, inNamespace: service.namespace).contains {
+        state.pods(behind: service).contains {
             $0.isReady && state.isActive($0) && !state.isMachineLost($0.nodeName ?? "")
         }
     }
@@ -56,10 +54,10 @@ extension ClusterState {
     func mayAwaitReplacement(_ pod: PodRecord) -> Bool {
         guard failover.evicted.contains(pod.key), !isMachineLost(pod.nodeName ?? ""),
             FailoverClass(of: pod, in: self).policy == .replace, let owner = owner(of: pod),
-            !owner.isBeingDeleted, owner.spec["replicas"]?.integer != 0
+            !owner.isBeingDeleted, owner.parseSpec()["replicas"]?.integer != 0
         else { return false }
         let successors: [PodRecord] = pods(controlledBy: owner.uid).filter(isActive)
         return successors.isEmpty
-            || successors.contains { $0.pod.condition("PodScheduled")?.status != "False" }
+            || successors.contains { $0.parse().condition("PodScheduled")?.status != "False" }
     }
 }

@@ -17,7 +17,7 @@ struct DriverRules {
         var volumes: [String: Set<String>] = Self.volumes(of: pod, in: state).filter {
             Self.isDriver($0.key, for: pod, in: state)
         }
-        for volume in pod.pod.volumes {
+        for volume in pod.parse().volumes {
             guard let driver = volume["csi"].map(CSIVolumeSource.init)?.driver else { continue }
             volumes[driver] = volumes[driver] ?? []
         }
@@ -94,10 +94,10 @@ struct CapacityRule {
         guard let storage = ClassRecord.of(claim, in: state),
             state.csiDriver(named: storage.provisioner).reportsCapacity
         else { return nil }
-        places = state.records(.csiStorageCapacities).map { CSIStorageCapacity($0.json) }
+        places = state.records(state.keys(.csiStorageCapacities, referringTo: storage.record.key))
+            .map { CSIStorageCapacity($0.parse()) }
             .filter { capacity in
-                capacity.className == storage.name
-                    && capacity.volumeSizeMax.map { $0 >= claim.request } ?? false
+                capacity.volumeSizeMax.map { $0 >= claim.request } ?? false
             }.compactMap(\.nodeTopology)
     }
 

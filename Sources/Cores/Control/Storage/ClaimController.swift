@@ -16,11 +16,16 @@ package enum ClaimController: Controller {
         switch change.key.resource {
         case .persistentVolumeClaims: return [change.key]
         case .persistentVolumes:
-            let old = change.old.flatMap { VolumeRecord($0).claim }
-            let new = change.new.flatMap { VolumeRecord($0).claim }
+            let (old, new): (VolumeRecord?, VolumeRecord?) =
+                (change.old.map(VolumeRecord.init), change.new.map(VolumeRecord.init))
+            var keys: [ObjectKey] = [old?.claim, new?.claim].compactMap { $0 }
+            keys += state.keys(.persistentVolumeClaims, referringTo: change.key)
             // One that is free, or gone, changes what the claims that wait can have.
-            return [old, new].compactMap { $0 } + (new == nil ? state.unboundClaims : [])
-        case .storageClasses: return state.unboundClaims
+            guard new?.claim == nil, let volume = new ?? old else { return keys }
+            return keys
+                + state.unboundClaims(ofClass: volume.className)
+                .filter { state.claim($0).map(volume.satisfies) ?? false }
+        case .storageClasses: return state.unboundClaims(mayHaveClass: change.key.name)
         case .pods:
             // A claim that waits says for whom.
             return change.old == nil ? state.pod(change.key)?.claims ?? [] : []
@@ -52,7 +57,7 @@ package enum ClaimController: Controller {
     private static func bind(_ claim: ClaimRecord, _ volume: VolumeRecord) -> Reconciliation {
         var result = Reconciliation()
         if volume.claimUID != claim.uid {
-            var document = volume.record.json
+            var document = volume.record.parse()
             document[path: ["spec", "claimRef"]] = claim.reference
             if volume.claim == nil {
                 document[path: ["metadata", "annotations", ClaimRecord.boundByController]] = "yes"
@@ -76,7 +81,7 @@ package enum ClaimController: Controller {
         } else if claim.phase != "Bound" {
             var status: JSON = [
                 "phase": "Bound", "accessModes": .array(volume.accessModes.map { .string($0) }),
-                "capacity": volume.record.spec["capacity"] ?? [:],
+                "capacity": volume.record.parseSpec()["capacity"] ?? [:],
             ]
             // The kubelet grows the file system only of a claim that is smaller than its volume.
             if let size = volume.sizeBeforeResize { status["capacity"]?["storage"] = .string(size) }
