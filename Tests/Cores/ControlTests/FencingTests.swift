@@ -27,6 +27,22 @@ import Testing
         cluster.api[ObjectKey(.pods, namespace: "default", name: name)].map(Pod.init)
     }
 
+    @Test func `an adopted Pod is not replaced until its node has confirmed that it fences it`() {
+        var cluster = ControlHarness.cluster()
+        let set = ControlHarness.workload(.statefulSets, replicas: 1)
+        var bare = set["spec"]?["template"] ?? [:]
+        bare["metadata"]?["name"] = "web-0"
+        bare["metadata"]?["namespace"] = "default"
+        cluster.user { $0.must(.create(.pods, bare)) }
+        cluster.settle()
+        let before = pod("web-0", cluster)
+        cluster.fail(before?.nodeName ?? "")
+        cluster.user { $0.must(.create(.statefulSets, set)) }
+        cluster.run(for: .seconds(20))
+        #expect(pod("web-0", cluster)?.isOfStatefulSet == true)
+        #expect(pod("web-0", cluster)?.uid == before?.uid)
+    }
+
     @Test func aLostMachinesPodIsReplacedWhenTheMachineHasEndedItByItself() throws {
         var cluster = Self.running()
         let lost = try #require(pod("web-1", cluster))

@@ -29,7 +29,7 @@ package enum DaemonSetController: Controller {
     package static func reconcile(
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
-        PodOwnership.reconcile(key, in: state) { set, members, result in
+        PodOwnership.reconcile(key, in: state, context) { set, members, result in
             let label = RevisionHistory.podLabel
             let history = RevisionHistory(of: set, hashLabel: label, in: state)
             guard let current = history.current(in: state, &result), result.proposals.isEmpty

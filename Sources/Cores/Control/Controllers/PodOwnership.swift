@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -10,8 +11,8 @@ enum PodOwnership {
     ///   - countsToTheEnd: whether `manage` is to see an owner that is being deleted, too.
     ///   - accepts: whether it takes in a Pod that nobody controls.
     static func reconcile(
-        _ key: ObjectKey, in state: ClusterState, countsToTheEnd: Bool = false,
-        accepts: (PodRecord) -> Bool = { _ in true },
+        _ key: ObjectKey, in state: ClusterState, _ context: ControlContext,
+        countsToTheEnd: Bool = false, accepts: (PodRecord) -> Bool = { _ in true },
         manage: (ObjectRecord, _ members: [PodRecord], inout Reconciliation) -> Void
     ) -> Reconciliation {
         guard let owner = state.record(key)?.parsed(),
@@ -22,7 +23,7 @@ enum PodOwnership {
         var result = Reconciliation()
         let owned = state.pods(controlledBy: owner.uid)
         if !owner.isBeingDeleted {
-            settle(owner, selector, owned, in: state, accepts: accepts, &result)
+            settle(owner, selector, owned, in: state, context, accepts: accepts, &result)
         }
         manage(owner, owned.filter { selector.matches($0.labels) }, &result)
         return result
@@ -31,7 +32,7 @@ enum PodOwnership {
     /// Takes in Pods that match and nobody controls, and lets go of those that match no longer.
     private static func settle(
         _ owner: ObjectRecord, _ selector: LabelSelector, _ owned: [PodRecord],
-        in state: ClusterState, accepts: (PodRecord) -> Bool,
+        in state: ClusterState, _ context: ControlContext, accepts: (PodRecord) -> Bool,
         _ result: inout Reconciliation
     ) {
         for pod in owned where !selector.matches(pod.labels) && !state.isDeparting(pod) {
@@ -42,6 +43,13 @@ enum PodOwnership {
         for record in state.orphans(.pods, for: owner) {
             guard let pod = state.pod(record.key), !state.isDeparting(pod), accepts(pod)
             else { continue }
+            // Without the condition it would count as fenced, before its kubelet has heard of that.
+            if owner.key.resource == .statefulSets, pod.nodeName != nil, pod.mobility == nil {
+                result.propose(
+                    Mobility.pending.write(on: pod.parse(), at: context.wall.rfc3339),
+                    why: "a StatefulSet is about to adopt it")
+                continue
+            }
             result.propose(
                 .adopt(record, by: owner), why: "its labels match and nobody controls it")
         }

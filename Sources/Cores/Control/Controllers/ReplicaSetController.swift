@@ -60,7 +60,7 @@ private struct Replicas {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         PodOwnership.reconcile(
-            key, in: state, countsToTheEnd: true, accepts: { !$0.isFinished }
+            key, in: state, context, countsToTheEnd: true, accepts: { !$0.isFinished }
         ) { set, members, result in
             let replicas = Replica.group(members.filter(state.isActive))
             let wanted = set.parseSpec()["replicas"]?.integer ?? 1

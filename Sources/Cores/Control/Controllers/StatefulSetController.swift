@@ -36,7 +36,7 @@ package enum StatefulSetController: Controller {
         _ key: ObjectKey, in state: ClusterState, _ context: ControlContext
     ) -> Reconciliation {
         PodOwnership.reconcile(
-            key, in: state,
+            key, in: state, context,
             accepts: { StatefulMember.ordinal(of: $0.key.name, in: key.name) != nil }
         ) { set, members, result in
             let history = RevisionHistory(

@@ -120,11 +120,11 @@ import Testing
             return try WorkMeter.measure {
                 var machine: OneMachine = try OneMachine(isLeading: false, store: store)
                 try machine.settle()
-                for _ in 0..<100 where machine.core.raft.role != .leader {
+                for _ in 0..<100 where machine.raft.role != .leader {
                     machine.wake(after: .milliseconds(20))
                 }
                 try machine.settle()
-                try #require(machine.core.raft.role == .leader)
+                try #require(machine.raft.role == .leader)
             }
         }
     }
