@@ -102,7 +102,7 @@ import Testing
         let pod = try #require(cluster.pods().first(where: \.isReady).flatMap { state.pod($0.key) })
         let failover = FailoverClass(of: pod, in: state)
         let policy = failover.obstacle(in: state) == nil ? failover.policy : .wait
-        #expect((pod.pod.fencedAfter != nil) == (policy == .fence), "the kubelet agrees")
+        #expect((pod.parse().fencedAfter != nil) == (policy == .fence), "the kubelet agrees")
         return policy
     }
 
