@@ -63,7 +63,8 @@ extension ObjectRecord {
             let level: JSON? = json["spec"]?["priorityLevelConfiguration"]?["name"]
             return named(.priorityLevelConfigurations, level)
         case .apiServices: return RemoteGroupVersion(apiService: json).map { [$0.service] } ?? []
-        case .csiStorageCapacities: return named(.storageClasses, json["storageClassName"])
+        case .csiStorageCapacities:
+            return [ObjectKey(.storageClasses, name: CSIStorageCapacity(json).className)]
         case .persistentVolumes, .persistentVolumeClaims:
             return AttributesClasses.names(in: json).map {
                 ObjectKey(.volumeAttributesClasses, name: $0)
