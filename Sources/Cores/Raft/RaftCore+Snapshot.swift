@@ -31,6 +31,7 @@ extension RaftCore {
         _ metadata: RaftSnapshotMetadata, at now: Instant, into out: inout Outbox<RaftEffect>
     ) {
         isSavingSnapshot = false
+        durability.load.noteSnapshot(at: now)
         if metadata.index > snapshot.index, metadata.index <= appliedIndex,
             log.term(at: metadata.index) == metadata.term
         {

@@ -77,10 +77,12 @@ extension RaftCore {
     /// Hands over when the disk has stalled, or when it is slow while the others are not: the
     /// log goes on with the disks of a majority, which need not include this one.
     mutating func watchDisk(at now: Instant, into out: inout Outbox<RaftEffect>) {
-        guard transfer == nil, isDiskSlow(at: now),
-            let since = durability.oldestWriteStartedAt,
+        guard transfer == nil, let start = durability.oldestWriteStartedAt,
             let lastIndex = durability.oldestWriteLastIndex
         else { return }
+        let since: Instant =
+            start + (isSavingSnapshot ? RaftDiskLoad.patienceMax : durability.oldestWritePatience)
+        guard now >= since + configuration.diskSlowMax else { return }
         let isStalled = now - since >= configuration.diskStallMax
         let isOvertaken = lastIndex > durability.durableIndex && commitIndex >= lastIndex
         guard isStalled || isOvertaken, let successor = bestVoter(at: now) else { return }

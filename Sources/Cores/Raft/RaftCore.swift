@@ -253,8 +253,9 @@ package struct RaftCore: Sendable {
         let entries = from.map { log.tail(from: $0) } ?? []
         let hasHardState = isCheckpoint || durability.isHardStateDirty
         let truncateFrom = isCheckpoint ? nil : durability.truncateFrom
+        let bytes: Int = entries.reduce(0) { $0 + $1.byteCount }
         return RaftPersist(
-            persistence: durability.beginWrite(lastIndex: log.lastIndex, at: now),
+            persistence: durability.beginWrite(lastIndex: log.lastIndex, bytes: bytes, at: now),
             checkpoint: isCheckpoint ? snapshot : nil,
             hardState: hasHardState ? hardState : nil, truncateFrom: truncateFrom,
             entries: entries)

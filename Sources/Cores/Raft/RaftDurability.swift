@@ -23,12 +23,14 @@ struct RaftDurability: Equatable, Sendable {
         /// The end of the log that this write makes durable.
         var lastIndex: UInt64
         var startedAt: Instant
+        var patience: Span
     }
 
     /// The last sequence given to a persist effect.
     private var lastSequence: UInt64 = 0
     private var withheld: [Withheld] = []
     private var writes: [Write] = []
+    var load: RaftDiskLoad = RaftDiskLoad()
     /// The log is durable up to here.
     private(set) var durableIndex: UInt64
 
@@ -54,6 +56,7 @@ struct RaftDurability: Equatable, Sendable {
     var oldestWriteStartedAt: Instant? { writes.first?.startedAt }
     /// The end of the log with that write.
     var oldestWriteLastIndex: UInt64? { writes.first?.lastIndex }
+    var oldestWritePatience: Span { writes.first?.patience ?? .zero }
 
     mutating func noteHardState() { isHardStateDirty = true }
     mutating func noteCheckpoint() { isCheckpointDue = true }
@@ -99,9 +102,13 @@ struct RaftDurability: Equatable, Sendable {
     }
 
     /// Ends the step's collection; the sequence names the persist effect to emit.
-    mutating func beginWrite(lastIndex: UInt64, at now: Instant) -> RaftPersistence {
+    mutating func beginWrite(lastIndex: UInt64, bytes: Int, at now: Instant) -> RaftPersistence {
         lastSequence += 1
-        writes.append(Write(sequence: lastSequence, lastIndex: lastIndex, startedAt: now))
+        load.noteWrite(bytes: bytes, at: now)
+        writes.append(
+            Write(
+                sequence: lastSequence, lastIndex: lastIndex, startedAt: now,
+                patience: load.patience(at: now)))
         isHardStateDirty = false
         truncateFrom = nil
         appendedFrom = nil

@@ -52,6 +52,19 @@ import Testing
         #expect(subject.core.role == .follower)
     }
 
+    @Test(arguments: [(4, 1_000_000), (1_500, 1)])
+    func `a disk that has been given much work gets ten seconds more`(writes: Int, bytes: Int) {
+        var subject = Subject()
+        subject.lead()
+        let command = [UInt8](repeating: 7, count: bytes)
+        for number in 1...writes {
+            _ = subject.sync()
+            _ = subject.give(.propose(Ticket(UInt64(number)), command))
+        }
+        #expect(!Self.wait(.milliseconds(10_900), &subject).contains(.mark("raft.disk.handover")))
+        #expect(Self.wait(.milliseconds(100), &subject).contains(.mark("raft.disk.handover")))
+    }
+
     @Test("a machine does not campaign before its disk answers, not even when it is asked to")
     func noCampaign() {
         var subject = Self.stalled()
