@@ -10,7 +10,8 @@ extension ControlCore {
             roomWaiters.remove(change.key)
         }
         for node in Scheduler.vacatedNodes(change, in: state) { roomWaiters.offerRoom(on: node) }
-        for controller in ControllerName.allCases {
+        schedule(Scheduler.keys(affectedBy: change, in: state))
+        for controller in ControllerName.allCases where controller != .scheduler {
             for key in controller.implementation.keys(affectedBy: change, in: state) {
                 enqueue(WorkItem(controller, key))
             }
@@ -23,18 +24,27 @@ extension ControlCore {
         defer { budget = (left, now) }
         isOverBudget = false
         writes.send(into: &out)
+        // However busy the controllers are, each turn tries one.
+        if left == configuration.workPerTurnMax, !queue.isEmpty, let item = retries.pop(in: state) {
+            enqueue(item)
+        }
         while max(flights.count, writes.count) < configuration.writesInFlightMax {
             guard left > 0 else {
                 isOverBudget =
                     !queue.isEmpty || !bursts.isEmpty || !unreviewed.isEmpty
-                    || roomWaiters.hasOffers
+                    || roomWaiters.hasOffers || !retries.isEmpty
                 if isOverBudget { out.append(.mark("control.step-bound-reached")) }
                 return
             }
             guard let item = bursts.pop(withRoomIn: writes) ?? popItem() else {
-                guard !unreviewed.isEmpty else { return }
-                reviewLoaded()
-                left = 0
+                if !unreviewed.isEmpty {
+                    reviewLoaded()
+                    left = 0
+                    continue
+                }
+                guard let retry = retries.pop(in: state) else { return }
+                enqueue(retry)
+                left = max(1, left - RetryQueue.work)
                 continue
             }
             if item.controller == .scheduler { state.park(item.key) }

@@ -31,6 +31,7 @@ package struct ControlCore: Sendable {
     var queue = WorkQueue()
     var bursts: BurstQueue = BurstQueue()
     var roomWaiters: RoomWaiters = RoomWaiters()
+    var retries: RetryQueue = RetryQueue()
     var writes: WritePacer
     package var hasUnsentWrites: Bool { writes.hasUnsent }
     var flights: [Ticket: Flight] = [:]
@@ -194,9 +195,8 @@ package struct ControlCore: Sendable {
         isSynced = true
         _ = state.reviewMassFailure()
         reviewLoaded()
-        // The scheduler would name every pending Pod again for each running one, in one step that
-        // is long enough for the new leader to miss probes.
-        for key in state.parkedPods { enqueue(WorkItem(.scheduler, key)) }
+        // The scheduler would name every pending Pod again for each running one.
+        schedule(state.parkedPods)
         for controller in [ControllerName.bootstrap, .nodeAddresses] {
             enqueue(WorkItem(controller, ClusterState.wholeCluster))
         }
@@ -206,8 +206,8 @@ package struct ControlCore: Sendable {
         }
     }
 
-    /// Marks what the next loaded objects concern. All of a large cluster in one step would keep a
-    /// new leader from its heartbeats for longer than an election timeout.
+    /// Marks what the next loaded objects concern. All of a large cluster in one step would hold up
+    /// the API.
     mutating func reviewLoaded() {
         let count: Int = min(unreviewed.count, configuration.reviewsPerTurnMax)
         for record in unreviewed.suffix(count).compactMap(state.record) {
@@ -231,6 +231,7 @@ package struct ControlCore: Sendable {
         queue = WorkQueue()
         bursts = BurstQueue()
         roomWaiters = RoomWaiters()
+        retries = RetryQueue()
         flights = [:]
         flightOrder = []
         writes = WritePacer(batchMax: configuration.writesPerWakeMax)
@@ -297,7 +298,7 @@ package struct ControlCore: Sendable {
                 markDirty(ObjectChange(key: pod.key, old: record, new: record))
             }
         }
-        for key in state.parkedPods { enqueue(WorkItem(.scheduler, key)) }
+        schedule(state.parkedPods)
     }
 
     mutating func enqueue(_ item: WorkItem) {

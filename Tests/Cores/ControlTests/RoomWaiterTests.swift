@@ -69,4 +69,28 @@ import Testing
         end("holder", in: &cluster)
         #expect(bound(in: cluster) == Array(names.prefix(40)))
     }
+
+    @Test func `a new Pod does not wait for the attempts that a Node's change gives to many`() {
+        let names: [String] = (100..<190).map { "p\($0)" }
+        var cluster: ControlHarness = .cluster(machines: 1)
+        let wish: JSON = ["nodeSelector": ["pool": "large"]]
+        cluster.user { api in
+            for name in names {
+                api.must(.create(.pods, SchedulerTests.pod(name, cpu: "1m", wish)))
+            }
+        }
+        cluster.run(for: .seconds(3))
+        let label: JSON = ["metadata": ["labels": ["pool": "large"]]]
+        cluster.user { api in
+            api.must(.patch(ObjectKey(.nodes, name: "machine-1"), label, subresource: nil))
+            api.must(.create(.pods, SchedulerTests.pod("young", cpu: "1m")))
+        }
+        cluster.run(for: .seconds(3))
+        let pods: [Pod] = cluster.api.all(.pods).map(Pod.init)
+        #expect(pods.allSatisfy { $0.nodeName != nil })
+        let versions: [Int] = pods.sorted { $0.name < $1.name }.compactMap {
+            $0.json["metadata"]?["resourceVersion"]?.string.flatMap { Int($0) }
+        }
+        #expect(versions.count == 91 && versions[90] < versions[10])
+    }
 }
