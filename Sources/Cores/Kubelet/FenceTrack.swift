@@ -86,16 +86,16 @@ struct FenceTrack: Sendable {
             return .awaited
         }
         guard !lease.isOver else { return .lost }
-        let isGuarded: Bool = lease.end > now && (report.pods.problem ?? watchdogProblem) == nil
+        let isGuarded: Bool = lease.end > now && isGuardSound
         return isGuarded || lease.end == .distantFuture ? .held(until: lease.end) : .awaited
     }
 
-    private var watchdogProblem: String? { report.watchdogProblem }
+    private var isGuardSound: Bool { (report.pods.problem ?? report.watchdogProblem) == nil }
 
     /// Nil also where nothing needs the guard.
     var problem: String? {
         let isNeeded: Bool = report.pods.leases.values.contains { $0.end < .distantFuture }
-        return watchdogProblem ?? (isNeeded ? report.pods.problem : nil)
+        return report.watchdogProblem ?? (isNeeded ? report.pods.problem : nil)
     }
 
     /// Sorted. A lease that only got longer is not among them.
@@ -120,7 +120,9 @@ struct FenceTrack: Sendable {
     var hasFences: Bool { !fences.isEmpty }
 
     /// Whether the node's lease would end if this daemon stopped now, and has not ended yet.
-    func mayExtend(at now: Instant) -> Bool { isEnding(after: report.contact, at: now) }
+    func mayExtend(at now: Instant) -> Bool {
+        isEnding(after: report.contact, at: now) || hasHeardLately(at: now)
+    }
 
     /// The same by the contacts that the kubelet has heard of.
     func hasHeardLately(at now: Instant) -> Bool { isEnding(after: contact, at: now) }

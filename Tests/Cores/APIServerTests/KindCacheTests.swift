@@ -67,8 +67,9 @@ import Testing
             let before = harness.store.revision
             try harness.expect(
                 .delete, "\(Self.rbac)/namespaces/default/rolebindings/\(name)", code: 200)
-            guard isFollowed, case .changes(let changes, let through) =
-                harness.store.changes(after: before, in: .everything, limit: .max)
+            guard isFollowed,
+                case .changes(let changes, let through) =
+                    harness.store.changes(after: before, in: .everything, limit: .max)
             else { continue }
             harness.api.follow(changes, from: before, to: through)
         }

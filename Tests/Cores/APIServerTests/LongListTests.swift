@@ -83,8 +83,9 @@ import Testing
         }
         let text = JSON.string(String(repeating: "x", count: 200_000))
         try harness.redefine {
-            $0["spec"] = CustomResourceHarness.definition(
-                specSchema(["text": ["type": "string", "default": text]]))["spec"]
+            $0["spec"] =
+                CustomResourceHarness.definition(
+                    specSchema(["text": ["type": "string", "default": text]]))["spec"]
         }
         let list = try harness.verbs.run(harness.verbs.request(.get, CustomResourceHarness.tabs))
         #expect(try pieces(of: list).joined().count > 1_400_000)

@@ -391,12 +391,15 @@ import Wire
                      "spec":{"type":"LoadBalancer","ports":[{"port":80}]}}
                     """)
         }
-        pass(seconds: 3, tags: ["lb": "192.0.2.0/24"])
+        // It claims every address, as a node does that has been alone.
+        let claim = Base64.encode([UInt8](repeating: 255, count: 33))
+        let offer = ["lb": "192.0.2.0/24", "held": claim]
+        pass(seconds: 3, tags: offer)
         #expect(server.announced.count == 10)
         let labels = #"{"podmesh.io/worker":"true","podmesh.io/load-balancer":"true"}"#
         server.request(
             .put, "/api/v1/nodes/edge", body: #"{"metadata":{"name":"edge","labels":\#(labels)}}"#)
-        pass(seconds: 1, tags: ["lb": "192.0.2.0/24"])
+        pass(seconds: 1, tags: offer)
         #expect((1..<10).contains(server.announced.count))
     }
 

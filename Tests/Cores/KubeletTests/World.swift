@@ -283,10 +283,11 @@ final class World {
     private func stepKeeper(_ input: LeaseKeeper.Input) {
         var out = Outbox<LeaseKeeper.Effect>()
         keeper.step(input, at: now, into: &out)
+        var contact: KubeletInput?
         for effect in out.take() {
             switch effect {
             case .contact where !hearsKeeper, .report where !hearsKeeper: break
-            case .contact(let instant, let tenure): step(.contact(instant, tenure: tenure))
+            case .contact(let instant, let tenure): contact = .contact(instant, tenure: tenure)
             case .report(let report): later(.zero, .input(.leases(report)))
             case .write(let kind, let deadlines):
                 if kind == .pods { guarded = deadlines } else { guardedMounts = deadlines }
@@ -299,6 +300,8 @@ final class World {
         if let deadline = keeper.deadline, exchange(&keeperWakesAt, with: deadline) != deadline {
             later(deadline - now, .keeper(.wake))
         }
+        // The kubelet's orders reach the keeper after this step.
+        if let contact { step(contact) }
     }
 
     private func step(_ input: KubeletInput) {

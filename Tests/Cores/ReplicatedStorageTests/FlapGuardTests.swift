@@ -128,6 +128,13 @@ import Testing
         #expect(seen == ["lift 2"])
     }
 
+    @Test func `so is one that the coordinator reports as an outage`() {
+        let seen = actions(
+            "uuD", ports: { _ in [.open, .open] },
+            change: { view, _ in view.report = StorageReport(.of(3), state("uud")) })
+        #expect(seen == ["lift 2"])
+    }
+
     @Test(arguments: [("dDu", ["lift 1"]), ("uDu", [])] as [(String, Set<String>)])
     func `a node lifts its own flag only if its copy is needed`(osds: String, lifts: Set<String>) {
         let seen = actions(

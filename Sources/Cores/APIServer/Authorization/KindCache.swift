@@ -27,7 +27,7 @@ struct KindCache<Value: Sendable>: Sendable {
     /// In the order of their keys.
     var values: [Value] {
         var values: [Value] = []
-        tree.forEach { _, value in
+        tree.forEach(from: nil) { _, value in
             values.append(value)
             return true
         }
@@ -60,7 +60,7 @@ struct KindCache<Value: Sendable>: Sendable {
         guard tree.count != snapshot.count(range) else { return updates }
         // The changes were not followed, as when the leader's snapshot replaces the Store.
         let known: OrderedTree<Value> = tree
-        known.forEach { key, _ in
+        known.forEach(from: nil) { key, _ in
             if snapshot[key] == nil {
                 updates.append(Update(key: key, old: tree.removeValue(forKey: key), new: nil))
             }

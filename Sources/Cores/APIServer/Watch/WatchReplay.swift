@@ -81,8 +81,9 @@ extension WatchStream {
     private func brokenTransaction(in history: History) -> [Change] {
         guard !sendsInitialEvents, start > .zero else { return [] }
         // One revision is never cut in two, so a limit of one gives all its changes.
-        guard case .changes(let found, _) =
-            history.changes(after: Revision(start.number - 1), in: range, limit: 1)
+        guard
+            case .changes(let found, _) =
+                history.changes(after: Revision(start.number - 1), in: range, limit: 1)
         else { return [] }
         let changes: ArraySlice<Change> = found.prefix { $0.revision == start }
         return changes.count > 1 ? Array(changes) : []

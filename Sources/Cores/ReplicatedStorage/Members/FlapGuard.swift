@@ -93,7 +93,8 @@ struct FlapGuard: Sendable {
         outage?.ports = ports
         outage?.probes += 1
         if hasChanged { (lookingSince, due) = (nil, min(due, now + Self.periodMin)) }
-        let isListed: Bool = view.report?.listsAsUnreachable(peer) ?? false
+        let isListed: Bool =
+            view.report.map { $0.listsAsUnreachable(peer) || $0.listsAsDown(peer) } ?? false
         let isInDoubt: Bool = outage != nil || hasChanged || isListed
         let next: StorageTask? = look(if: isInDoubt || local.isWaitingToBoot, at: now)
         // A node that reaches no OSD would probably wait for the monitors in vain.

@@ -15,6 +15,7 @@ extension FaultPlan {
         if length == .storm, random.chance(0.3) {
             network.bitsPerSecond = (10 + random.below(90)) * 1_000_000
         }
+        times.givesUpSoon = length == .storm && random.chance(0.4)
     }
 
     /// Every storm kills the leader and a member, in either order, sometimes both at once.

@@ -46,6 +46,8 @@ package struct TimeKnobs: Sendable {
     package var mesh: Int64 = 1
     /// Of the kubelet: the lists of what runs, beside what the runtime tells by itself.
     package var lists: Int64 = 1
+    /// A stalled state loop is given up within a storm's few seconds.
+    package var givesUpSoon: Bool = false
 
     package init() {}
 }

@@ -50,8 +50,8 @@ struct VirtualDisk {
 
     private var records: [CheckedBytes] = []
     private(set) var snapshot: (metadata: RaftSnapshotMetadata, body: CheckedBytes)?
-    /// The snapshot before, which a transfer that began with it still reads.
-    private var earlier: (metadata: RaftSnapshotMetadata, body: CheckedBytes)?
+    /// The last snapshots that transfers have opened, which they read on after a newer one.
+    private var opened: [(metadata: RaftSnapshotMetadata, body: CheckedBytes)] = []
     /// What has come of a leader's snapshot.
     private(set) var incoming: [UInt8] = []
     private var waiting: [Batch] = []
@@ -122,16 +122,18 @@ struct VirtualDisk {
         }
         // One that took longer must not replace a newer one.
         if let snapshot, snapshot.metadata.index > metadata.index { return true }
-        earlier = snapshot
         snapshot = (metadata, CheckedBytes(bytes))
         return true
     }
 
     /// A piece of the snapshot, nil when another one took its place.
-    func read(
+    mutating func read(
         _ metadata: RaftSnapshotMetadata, offset: UInt64, countMax: Int
     ) -> (bytes: [UInt8], isLast: Bool)? {
-        let wanted = [snapshot, earlier].compactMap { $0 }.first { $0.metadata == metadata }
+        if offset == 0, let snapshot, snapshot.metadata == metadata {
+            opened = opened.filter { $0.metadata != metadata }.suffix(3) + [snapshot]
+        }
+        let wanted = ([snapshot].compactMap { $0 } + opened).first { $0.metadata == metadata }
         guard let bytes = wanted?.body.bytes, let start = Int(exactly: offset),
             start <= bytes.count
         else { return nil }

@@ -191,6 +191,9 @@ extension World {
             clusterDomain: "cluster.local")
         daemon.neverVotes = machine.neverVotes
         daemon.isWorker = machine.isWorker
+        if plan.times.givesUpSoon {
+            (daemon.limits.liveness.stallSecondsMax, daemon.limits.liveness.hangSecondsMax) = (2, 6)
+        }
         // The Stores of these clusters are small, and new controllers shall take several steps.
         if sharing == nil {
             daemon.limits.controlLoadMax = 16

@@ -197,6 +197,9 @@ extension CostSample {
             concernsAll: "it is deleted only when no address needs it"),
     ]
 
+    private static let reordered: String = "the API puts all of this kind in order again"
+    private static let discovered: String = "discovery and OpenAPI list every resource"
+
     private static let rules: String =
         #""rules":[{"apiGroups":[""],"resources":["<id>"],"verbs":["get"]}]"#
 
@@ -227,10 +230,12 @@ extension CostSample {
             """),
         CostSample(
             "flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations", "levels",
-            #""spec":{"type":"Limited","limited":{"limitResponse":{"type":"Reject"}}}"#),
+            #""spec":{"type":"Limited","limited":{"limitResponse":{"type":"Reject"}}}"#,
+            concernsAll: reordered),
         CostSample(
             "flowcontrol.apiserver.k8s.io/v1/flowschemas", nil,
-            #""spec":{"priorityLevelConfiguration":{"name":"levels-<id>"}}"#),
+            #""spec":{"priorityLevelConfiguration":{"name":"levels-<id>"}}"#,
+            concernsAll: reordered),
     ]
 
     private static let signingRequest: String = [
@@ -265,21 +270,22 @@ extension CostSample {
             """
             "spec":{"matchConstraints":{"resourceRules":\(unusedRule)},
                     "validations":[{"expression":"object.metadata.name != '<id>'"}]}
-            """),
+            """, concernsAll: reordered),
         CostSample(
             "admissionregistration.k8s.io/v1/validatingadmissionpolicybindings", nil,
             #""spec":{"policyName":"validatingadmissionp-<id>","validationActions":["Deny"]}"#,
-            bystanders: matched),
+            bystanders: matched, concernsAll: reordered),
         CostSample(
             "admissionregistration.k8s.io/v1/mutatingadmissionpolicies", nil,
             """
             "spec":{"matchConstraints":{"resourceRules":\(unusedRule)},"reinvocationPolicy":"Never",
                     "mutations":[{"patchType":"JSONPatch","jsonPatch":{"expression":
                         "[JSONPatch{op: 'add', path: '/spec/id', value: '<id>'}]"}}]}
-            """),
+            """, concernsAll: reordered),
         CostSample(
             "admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings", nil,
-            #""spec":{"policyName":"mutatingadmissionpol-<id>"}"#, bystanders: matched),
+            #""spec":{"policyName":"mutatingadmissionpol-<id>"}"#, bystanders: matched,
+            concernsAll: reordered),
     ]
 
     static func definition(group: String) -> String {
@@ -297,7 +303,8 @@ extension CostSample {
     private static let extensions: [CostSample] = [
         CostSample(
             "apiextensions.k8s.io/v1/customresourcedefinitions", nil,
-            definition(group: "<id>.example.com"), name: "widgets.<id>.example.com"),
+            definition(group: "<id>.example.com"), name: "widgets.<id>.example.com",
+            concernsAll: discovered),
         CostSample("example.com/v1/widgets"),
         CostSample(
             "apiregistration.k8s.io/v1/apiservices", nil,
@@ -305,7 +312,7 @@ extension CostSample {
             "spec":{"group":"<id>.example.net","version":"v1","groupPriorityMinimum":1,
                     "versionPriority":1,"insecureSkipTLSVerify":true,
                     "service":{"namespace":"\(CostCluster.home)","name":"services-<id>"}}
-            """, name: "v1.<id>.example.net"),
+            """, name: "v1.<id>.example.net", concernsAll: discovered),
         CostSample("resource.k8s.io/v1/deviceclasses", nil, #""spec":{}"#),
         CostSample("resource.k8s.io/v1/resourceclaims", nil, #""spec":\#(devices)"#),
         CostSample(
