@@ -77,7 +77,13 @@ struct PodPause {
                 try checkTime()
                 usleep(1_000)
             }
-            try body(checkTime)
+            do {
+                try body(checkTime)
+            } catch {
+                // Pods that were thawed at the limit write again, which the body may notice first.
+                try checkTime()
+                throw error
+            }
         }
         return .now - start
     }
