@@ -26,10 +26,10 @@ package struct ControlConfiguration: Sendable {
     package var zones: TimeZones
 
     /// How many reconciliations and writes are begun in the steps of one instant; more wait for a
-    /// wake-up, which is due at once. In between the daemon responds to probes and heartbeats.
+    /// wake-up, which is due at once. In between the daemon serves requests.
     package var workPerTurnMax = 256
     /// How many writes, Events included, are sent between two wake-ups. Every server applies
-    /// what commits together in one turn, during which it responds to no probe.
+    /// what commits together in one turn, during which it serves no request.
     package var writesPerWakeMax: Int = 32
     /// How many loaded objects a new leader hands to its controllers before it reconciles them.
     package var reviewsPerTurnMax: Int = 2_048

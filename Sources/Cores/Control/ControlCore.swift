@@ -155,7 +155,9 @@ package struct ControlCore: Sendable {
     }
 
     private mutating func takeReports(_ now: Instant) {
-        guard reportsDue <= now, let item = reports.popDue(at: now) else { return }
+        // A slow log must not be given more than it takes.
+        guard reportsDue <= now, !writes.hasUnsent, let item = reports.popDue(at: now)
+        else { return }
         reportsDue = now + .milliseconds(100)
         enqueue(item)
         while let item = reports.popDue(at: now) { enqueue(item) }

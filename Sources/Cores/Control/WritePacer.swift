@@ -2,12 +2,15 @@ import Base
 import Objects
 
 /// Sends the controllers' writes in batches of a bounded size. Controllers take turns, so that
-/// one's burst starves no other. Each one's writes stay in order.
+/// one's burst starves no other. Each one's writes stay in order, but bindings have their own
+/// turn, and pass what the scheduler reports about other Pods.
 struct WritePacer: Sendable {
     struct Write: Sendable {
         let ticket: Ticket
         let request: ObjectWrite
         let user: ControlUser
+
+        var isBinding: Bool { if case .bind = request { true } else { false } }
     }
 
     private let batchMax: Int
@@ -28,9 +31,10 @@ struct WritePacer: Sendable {
     }
 
     mutating func append(_ write: Write, of owner: ControlUser) {
-        guard let index = queues.firstIndex(where: { $0.owner == owner }) else {
-            return queues.append((owner, [write]))
+        let index: Int? = queues.firstIndex {
+            $0.owner == owner && $0.writes[0].isBinding == write.isBinding
         }
+        guard let index else { return queues.append((owner, [write])) }
         queues[index].writes.append(write)
     }
 

@@ -88,9 +88,11 @@ import Testing
         cluster.run(for: .seconds(3))
         let pods: [Pod] = cluster.api.all(.pods).map(Pod.init)
         #expect(pods.allSatisfy { $0.nodeName != nil })
-        let versions: [Int] = pods.sorted { $0.name < $1.name }.compactMap {
-            $0.json["metadata"]?["resourceVersion"]?.string.flatMap { Int($0) }
-        }
-        #expect(versions.count == 91 && versions[90] < versions[10])
+        let order: [String] = cluster.api.all(.events).filter { $0["reason"] == "Scheduled" }
+            .map { event in
+                let version: Int? = event["metadata"]?["resourceVersion"]?.string.flatMap(Int.init)
+                return (version ?? 0, event["involvedObject"]?["name"]?.string ?? "")
+            }.sorted(by: <).map(\.1)
+        #expect(order.count == 91 && order.prefix(45).contains("young"), "\(order)")
     }
 }
