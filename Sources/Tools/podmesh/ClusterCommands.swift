@@ -11,7 +11,6 @@ import NodeConfiguration
 import NodeSetup
 import Objects
 import PKI
-import Store
 
 struct InitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
