@@ -74,7 +74,8 @@ import Testing
         _ = subject.sync()
         #expect(applied(acknowledge(4, [Names.b, Names.c], &subject)) == [])
         #expect(applied(acknowledge(4, [Names.e], &subject)) == [4])
-        #expect(subject.core.survey(at: subject.now).silentMembers(for: .zero) == [Names.d, Names.e])
+        let survey = subject.core.survey(at: subject.now)
+        #expect(survey.silentMembers(for: .zero) == [Names.d, Names.e])
     }
 
     @Test("a candidate in a joint membership needs both majorities, for pre-votes and for votes")

@@ -65,7 +65,8 @@ package struct Convergence {
     private var mesh: String? {
         for machine in running {
             for other in running where other.number != machine.number {
-                guard let member = machine.liveness?.gossip[other.name], member.status == .alive else {
+                guard let member = machine.liveness?.gossip[other.name], member.status == .alive
+                else {
                     return "\(machine.name) does not see \(other.name) alive"
                 }
             }
