@@ -37,6 +37,11 @@ import Testing
         let cluster = try running(snapshotAfterEntries: snapshotAfterEntries)
         let world = cluster.world
         try #require(store(megabytes: 6, in: cluster) && cluster.settle())
+        // The snapshot that these writes cause holds all of that.
+        for number in 0..<5 {
+            let small: JSON = ["metadata": ["name": .string("small-\(number)")]]
+            try #require(cluster.create([(.configMaps, small)]))
+        }
         world.limitBandwidth(bitsPerSecond: megabits * 1_000_000)
         let (before, start) = (world.disturbances, world.now)
         let newcomer = try #require(world.join())
