@@ -88,11 +88,9 @@ import Testing
         cluster.run(for: .seconds(3))
         let pods: [Pod] = cluster.api.all(.pods).map(Pod.init)
         #expect(pods.allSatisfy { $0.nodeName != nil })
-        let order: [String] = cluster.api.all(.events).filter { $0["reason"] == "Scheduled" }
-            .map { event in
-                let version: Int? = event["metadata"]?["resourceVersion"]?.string.flatMap(Int.init)
-                return (version ?? 0, event["involvedObject"]?["name"]?.string ?? "")
-            }.sorted(by: <).map(\.1)
-        #expect(order.count == 91 && order.prefix(45).contains("young"), "\(order)")
+        let order: [String] = cluster.writes.compactMap {
+            if case .bind(let key, _, _) = $0 { key.name } else { nil }
+        }
+        #expect(order.count == 91 && order.first == "young", "\(order)")
     }
 }
