@@ -91,6 +91,7 @@ import Testing
         let order: [String] = cluster.writes.compactMap {
             if case .bind(let key, _, _) = $0 { key.name } else { nil }
         }
-        #expect(order.count == 91 && order.first == "young", "\(order)")
+        // Each turn also tries one of the many.
+        #expect(order.count == 91 && order.prefix(2).contains("young"), "\(order)")
     }
 }
