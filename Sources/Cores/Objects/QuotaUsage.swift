@@ -182,23 +182,21 @@ package struct ResourceQuota: KubernetesObject {
     /// The status that the objects of the namespace make.
     ///
     /// - Parameters:
-    ///   - known: the resources that there are.
-    ///   - now: lets Pods go that should have ended by then; nil counts them.
-    ///   - documents: the objects of one of them in the quota's namespace.
-    package func status(
-        _ known: [Resource], at now: WallTime? = nil, documents: (Resource) -> [JSON]
-    ) -> JSON {
+    ///   - named: the resource that a bound `count/NAME` means.
+    ///   - documents: the objects of a resource in the quota's namespace.
+    package func status(_ named: (String) -> Resource?, documents: (Resource) -> [JSON]) -> JSON {
         let bounds = hard
         var used = ResourceList()
         for name in bounds.names { used[name] = Amount(.zero) }
         var resources: [Resource] = []
         for name in bounds.names {
-            for resource in QuotaUsage.resources(behind: name, among: known)
+            let counted = name.dropping(prefix: "count/").flatMap(named)
+            for resource in QuotaUsage.resources(behind: name, among: counted.map { [$0] } ?? [])
             where !resources.contains(resource) { resources.append(resource) }
         }
         for resource in resources {
             for document in documents(resource) where covers(document, resource) {
-                let usage = QuotaUsage.usage(of: document, resource, at: now)
+                let usage = QuotaUsage.usage(of: document, resource, at: nil)
                 used += usage.filter { name, _ in bounds[name] != nil }
             }
         }

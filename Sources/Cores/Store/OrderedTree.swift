@@ -91,6 +91,16 @@ package struct OrderedTree<Value> {
     /// How many keys stand before `key`, which need not be in the tree.
     package func rank(of key: Key) -> Int { root.rank(of: key) }
 
+    /// In the order of their keys.
+    package var values: [Value] {
+        var values: [Value] = []
+        forEach { _, value in
+            values.append(value)
+            return true
+        }
+        return values
+    }
+
     /// Visits the entries in order, from the first that does not stand before `key`, until `body`
     /// returns false.
     package func forEach(

@@ -43,6 +43,25 @@ import Testing
         #expect(isReplaced)
     }
 
+    @Test mutating func `a binding does not wait for the scheduler's reports`() {
+        func add(_ name: String, selector: JSON) {
+            let spec: JSON = [
+                "nodeSelector": selector, "containers": [["name": "a", "image": "a"]],
+            ]
+            let metadata: JSON = ["name": .string(name), "namespace": "default"]
+            cluster.user { $0.must(.create(.pods, ["metadata": metadata, "spec": spec])) }
+        }
+        for number in 1...200 { add("pending-\(number)", selector: ["no": "such"]) }
+        let before = cluster.writes.count
+        add("fits", selector: [:])
+        for _ in 0..<2 { cluster.feed(.wake) }
+        #expect(cluster.core.hasUnsentWrites)
+        #expect(
+            cluster.writes[before...].contains {
+                if case .bind = $0 { true } else { false }
+            })
+    }
+
     @Test(arguments: [false, true])
     mutating func `every burst gets its turn`(isDeposed: Bool) {
         startBurst(sets: 3)

@@ -60,7 +60,7 @@ package struct RemoteDiscovery: Sendable, Equatable {
     }
 
     /// Reads what the Store has kept.
-    init?(stored document: Document) {
+    package init?(stored document: Document) {
         guard let json = try? JSON(parsing: document.bytes) else { return nil }
         resources = json.list("resources")
         documentURL = json.text("documentURL")
@@ -73,7 +73,7 @@ package struct RemoteDiscovery: Sendable, Equatable {
         Key(group: "podmesh.io", resource: "remotediscoveries", name: apiService)
     }
 
-    static let range = KeyRange.resource(group: "podmesh.io", resource: "remotediscoveries")
+    package static let range = KeyRange.resource(group: "podmesh.io", resource: "remotediscoveries")
 }
 
 extension RemoteDiscovery {

@@ -1,76 +1,78 @@
+import Base
 package import Objects
 package import Store
+import Synchronization
 
 /// The resources that the API serves. A class because every request is handed it.
+///
+/// What users and other servers add is in trees, so that a change does not cost more among many.
+/// The lists of everything are made on first use.
 package final class ResourceRegistry: Sendable {
+    private struct Lists {
+        let definitions: [ResourceDefinition]
+        let remotes: [RemoteAPI]
+    }
+
+    /// The resources that are built in, by plural: few share one.
+    private let fixed: [String: [ResourceDefinition]]
+    private let fixedByKind: [String: [ResourceDefinition]]
+    private let fixedVersions: [String: Set<String>]
+    private let fixedList: [ResourceDefinition]
+    package let additions: ResourceAdditions
+    private let madeLists: Mutex<Lists?> = Mutex(nil)
+
+    package init(_ definitions: [ResourceDefinition]) {
+        fixedList = definitions
+        fixed = Dictionary(grouping: definitions, by: \.resource.plural)
+        fixedByKind = Dictionary(grouping: definitions, by: \.resource.kind)
+        fixedVersions = Dictionary(grouping: definitions, by: \.resource.group)
+            .mapValues { Set($0.map(\.resource.version)) }
+        additions = ResourceAdditions()
+    }
+
+    /// The built-in resources of another registry, with these additions.
+    package init(_ other: ResourceRegistry, with additions: ResourceAdditions) {
+        (fixedList, fixed, fixedByKind) = (other.fixedList, other.fixed, other.fixedByKind)
+        (fixedVersions, self.additions) = (other.fixedVersions, additions)
+    }
+
+    private var lists: Lists {
+        madeLists.withLock { made in
+            let lists: Lists =
+                made ?? Lists(definitions: fixedList + additions.served, remotes: additions.remotes)
+            made = lists
+            return lists
+        }
+    }
+
     /// In the order in which discovery lists them.
-    package let definitions: [ResourceDefinition]
-    /// The resources under whose names the Store keeps objects, each once.
-    package let storages: [Resource]
-    /// Whether a webhook converts the objects of some resource.
-    package let hasConverters: Bool
-    private let positions: [Resource: Int]
-    /// How the objects of each resource that a user defined are kept, by ``CustomResource/stored``.
-    private let kept: [Resource: [ResourceDefinition]]
-    /// By plural, for paths: few resources share one.
-    private let positionsByPlural: [String: [Int]]
-    private let versionsByGroup: [String: [String]]
+    package var definitions: [ResourceDefinition] { lists.definitions }
     /// The group versions that other servers serve.
-    package let remotes: [RemoteAPI]
-    private let remotesByVersion: [String: RemoteAPI]
-
-    package convenience init(_ definitions: [ResourceDefinition]) {
-        self.init(definitions, kept: [], remotes: [])
-    }
-
-    /// - Parameter kept: see ``CustomDefinitions/kept``.
-    package init(
-        _ definitions: [ResourceDefinition], kept: [ResourceDefinition], remotes: [RemoteAPI]
-    ) {
-        self.definitions = definitions
-        self.remotes = remotes
-        remotesByVersion = Dictionary(remotes.map { ($0.served.apiVersion, $0) }) { $1 }
-        var positions: [Resource: Int] = [:]
-        var positionsByPlural: [String: [Int]] = [:]
-        var versionsByGroup: [String: [String]] = [:]
-        for (position, definition) in definitions.enumerated() {
-            let resource = definition.resource
-            positions[resource] = position
-            positionsByPlural[resource.plural, default: []].append(position)
-            if versionsByGroup[resource.group]?.contains(resource.version) != true {
-                versionsByGroup[resource.group, default: []].append(resource.version)
-            }
-        }
-        var storages = definitions.filter { $0.conversion == nil }.map(\.resource)
-        self.kept = Dictionary(grouping: kept, by: \.storage)
-        for definition in kept where storages.last != definition.storage {
-            storages.append(definition.storage)
-        }
-        self.storages = storages
-        hasConverters = kept.contains { $0.conversion?.webhook != nil }
-        self.positions = positions
-        self.positionsByPlural = positionsByPlural
-        self.versionsByGroup = versionsByGroup
-    }
+    package var remotes: [RemoteAPI] { lists.remotes }
+    /// Whether a webhook converts the objects of some resource.
+    package var hasConverters: Bool { additions.hasConverters }
 
     /// Whether some resource of that group and version is served.
     package func serves(group: String, version: String) -> Bool {
-        versionsByGroup[group]?.contains(version) ?? false
+        fixedVersions[group]?.contains(version) == true
+            || additions.first(inGroup: group) { $0.version == version } != nil
     }
 
     /// The other server that answers for a group version such as `example.com/v1`.
     package func remote(_ apiVersion: @autoclosure () -> String) -> RemoteAPI? {
-        remotes.isEmpty ? nil : remotesByVersion[apiVersion()]
+        additions.remote(apiVersion())
     }
 
     package subscript(resource: Resource) -> ResourceDefinition? {
-        positions[resource].map { definitions[$0] }
+        definition(group: resource.group, version: resource.version, plural: resource.plural)
+            .flatMap { $0.resource == resource ? $0 : nil }
     }
 
     /// By what podmesh's own parts write an object of a resource that they know without a version:
     /// that in which its text is, so that nobody need convert it.
     package func keeper(of resource: Resource, _ document: Document?) -> ResourceDefinition? {
-        let known = kept[resource] ?? []
+        let known: [ResourceDefinition] =
+            additions[resource.group, resource.plural]?.kept.filter { $0.storage == resource } ?? []
         return document.flatMap { document in known.first { $0.renderer.isOwn(document) } }
             ?? known.first
     }
@@ -78,21 +80,40 @@ package final class ResourceRegistry: Sendable {
     package func definition(
         group: String, version: String, plural: String
     ) -> ResourceDefinition? {
-        for position in positionsByPlural[plural] ?? [] {
-            let resource = definitions[position].resource
-            if resource.group == group, resource.version == version {
-                return definitions[position]
-            }
-        }
-        return nil
+        fixed[plural]?.first { $0.resource.group == group && $0.resource.version == version }
+            ?? additions[group, plural]?.served.first { $0.resource.version == version }
     }
 
     /// The resource whose documents say that kind, or nil.
     package func definition(group: String, version: String, kind: String) -> ResourceDefinition? {
-        definitions.first {
-            $0.resource.group == group && $0.resource.version == version
-                && $0.resource.kind == kind
-        }
+        fixedByKind[kind]?.first { $0.resource.group == group && $0.resource.version == version }
+            ?? additions.first(inGroup: group) { $0.version == version && $0.kind == kind }
+    }
+
+    /// The resource under which the Store keeps the objects of `PLURAL` or `PLURAL.GROUP`.
+    package func storage(named name: String) -> Resource? {
+        let parts: [Substring] = name.splitBytes(separator: ".", maxSplits: 1)
+        let (plural, group): (String, String) = (
+            String(parts.first ?? ""), parts.dropFirst().joined()
+        )
+        return fixed[plural]?.first { $0.conversion == nil && $0.resource.group == group }?.resource
+            ?? additions[group, plural]?.kept.first?.storage
+    }
+
+    /// The versions and views of one stored resource, in the order of discovery.
+    package func definitions(storedAs storage: Resource) -> [ResourceDefinition] {
+        let custom: [ResourceDefinition] = additions[storage.group, storage.plural]?.served ?? []
+        let all: [ResourceDefinition] =
+            (fixed[storage.plural] ?? [])
+            + custom.sorted { VersionRank($0.resource.version) < VersionRank($1.resource.version) }
+        return all.filter { $0.storage == storage }
+    }
+
+    package func definition(apiVersion: String, kind: String) -> ResourceDefinition? {
+        let parts: [Substring] = apiVersion.splitBytes(
+            separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+        let group: String = parts.count > 1 ? String(parts[0]) : ""
+        return definition(group: group, version: String(parts.last ?? ""), kind: kind)
     }
 
     /// Every `group/version` served (`v1` for the core group), each once.

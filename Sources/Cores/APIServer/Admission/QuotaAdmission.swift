@@ -47,7 +47,7 @@ extension Evaluation {
         guard snapshot.count(range) > 0 else { return }
         let usage = QuotaUsage.usage(of: document, target.resource)
         for (key, stored) in snapshot.list(range) {
-            var quota = ResourceQuota(stored.json)
+            var quota = ResourceQuota(stored.parse())
             let bounds = quota.enforced
             let wanted = usage.filter { name, _ in bounds[name] != nil }
             guard !wanted.isEmpty || requiresAmounts(bounds, target),
@@ -76,7 +76,7 @@ extension Evaluation {
         of document: JSON, _ quota: ResourceQuota, _ target: ResourceTarget
     ) -> ResourceList {
         guard target.resource == .pods, !options.isOfClient, let name = Pod(document).replaces,
-            let original = stored(.pods, namespace: target.namespace, name: name)?.json,
+            let original = stored(.pods, namespace: target.namespace, name: name)?.parse(),
             quota.covers(original, .pods)
         else { return ResourceList() }
         return QuotaUsage.usage(of: original, .pods)
@@ -149,10 +149,10 @@ extension Evaluation {
     /// Puts a quota's bounds in effect and counts what they bound, so that a new quota holds from
     /// its first revision on.
     func countQuota(_ document: inout JSON, _ target: ResourceTarget) {
-        document["status"] = ResourceQuota(document).status(registry.storages) { resource in
+        document["status"] = ResourceQuota(document).status(registry.storage(named:)) { resource in
             let range = KeyRange.namespace(
                 group: resource.group, resource: resource.plural, namespace: target.namespace)
-            return snapshot.list(range).map(\.document.json)
+            return snapshot.list(range).map { $0.document.parse() }
         }
     }
 }

@@ -22,17 +22,12 @@ struct KindCache<Value: Sendable>: Sendable {
 
     init(_ kind: Resource) { range = .all(of: kind) }
 
+    init(range: KeyRange) { self.range = range }
+
     subscript(key: Key) -> Value? { tree[key] }
 
     /// In the order of their keys.
-    var values: [Value] {
-        var values: [Value] = []
-        tree.forEach(from: nil) { _, value in
-            values.append(value)
-            return true
-        }
-        return values
-    }
+    var values: [Value] { tree.values }
 
     /// Follows changes that led from one state to another, which spares the next refresh a search.
     mutating func follow(_ changes: [Change], from: Revision, to: Revision) {
@@ -47,10 +42,16 @@ struct KindCache<Value: Sendable>: Sendable {
     /// Reads what has changed. An older state changes nothing, so the later pages of a list are
     /// authorized by the present roles.
     mutating func refresh(from snapshot: Snapshot, _ read: (Key, JSON) -> Value) -> [Update] {
+        refresh(from: snapshot, documents: { read($0, $1.parse()) })
+    }
+
+    mutating func refresh(from snapshot: Snapshot, documents read: (Key, Document) -> Value)
+        -> [Update]
+    {
         guard snapshot.revision > revision else { return [] }
         var updates: [Update] = []
         snapshot.forEach(in: range, writtenAfter: revision) { key, document in
-            let value: Value = read(key, document.json)
+            let value: Value = read(key, document)
             updates.append(Update(key: key, old: tree.updateValue(value, forKey: key), new: value))
         }
         revision = snapshot.revision

@@ -1,36 +1,51 @@
 package import APIResources
 import JSON
 import Objects
+import Synchronization
 
 /// The OpenAPI documents of the resources served. `kubectl explain`, `kubectl apply` and
 /// client-side validation read them.
 package struct OpenAPIDocuments: Sendable {
     /// The resources that every server has. Their documents are never made a second time.
     private let builtIn: OpenAPISection
-    /// Those that users define, one section for each group version.
-    private var custom: [OpenAPISection] = []
-    private var sections: [OpenAPISection] { [builtIn] + custom }
+    /// Those that users define, one section for each group version. All copies share them.
+    private let custom: Made = Made()
+    private var registry: ResourceRegistry
     /// Those that other servers describe.
-    private var remotes: [RemoteAPI] = []
+    private var remotes: [RemoteAPI] { registry.remotes }
+
+    private final class Made: Sendable {
+        let sections: Mutex<[String: OpenAPISection]> = Mutex([:])
+    }
 
     package init(_ registry: ResourceRegistry) {
         builtIn = OpenAPISection(
             registry.definitions.filter { $0.custom == nil } + ReviewKind.all.map(\.definition)
                 + UsageKind.all.map(\.definition),
             isCustom: false)
-        serve(registry)
+        self.registry = registry
     }
 
     /// Takes up custom resources that have changed. Whatever has not keeps its documents.
-    package mutating func serve(_ registry: ResourceRegistry) {
-        let definitions = registry.definitions.filter { $0.custom != nil }
-        remotes = registry.remotes
-        let known: [String?: [OpenAPISection]] = Dictionary(grouping: custom, by: \.apiVersion)
-        custom = Dictionary(grouping: definitions, by: \.resource.apiVersion)
-            .sorted { $0.key < $1.key }
-            .map { apiVersion, definitions in
-                known[apiVersion]?.first { $0.describes(definitions) }
-                    ?? OpenAPISection(definitions, isCustom: true)
+    package mutating func serve(
+        _ registry: ResourceRegistry, forgetting old: [ResourceDefinition]
+    ) {
+        self.registry = registry
+        custom.sections.withLock { for each in old { $0[each.resource.apiVersion] = nil } }
+    }
+
+    private var sections: [OpenAPISection] {
+        let groups: [(key: String, value: [ResourceDefinition])] = Dictionary(
+            grouping: registry.definitions.filter { $0.custom != nil }, by: \.resource.apiVersion
+        ).sorted { $0.key < $1.key }
+        return [builtIn]
+            + custom.sections.withLock { known in
+                groups.map { apiVersion, definitions in
+                    if let old = known[apiVersion], old.describes(definitions) { return old }
+                    let fresh: OpenAPISection = OpenAPISection(definitions, isCustom: true)
+                    known[apiVersion] = fresh
+                    return fresh
+                }
             }
     }
 
@@ -60,7 +75,9 @@ package struct OpenAPIDocuments: Sendable {
     package func hash(_ path: String) -> String? { entry(path)?.hash }
 
     private func entry(_ path: String) -> OpenAPISection.Document? {
-        sections.first { $0.hasDocument(path) }?.documents().first { $0.path == path }
+        let section: OpenAPISection? =
+            builtIn.hasDocument(path) ? builtIn : sections.first { $0.hasDocument(path) }
+        return section?.documents().first { $0.path == path }
     }
 
     /// The answer of `/openapi/v2` as JSON: one Swagger document for everything.

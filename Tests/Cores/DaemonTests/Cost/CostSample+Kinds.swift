@@ -198,7 +198,6 @@ extension CostSample {
     ]
 
     private static let reordered: String = "the API puts all of this kind in order again"
-    private static let discovered: String = "discovery and OpenAPI list every resource"
 
     private static let rules: String =
         #""rules":[{"apiGroups":[""],"resources":["<id>"],"verbs":["get"]}]"#
@@ -303,8 +302,7 @@ extension CostSample {
     private static let extensions: [CostSample] = [
         CostSample(
             "apiextensions.k8s.io/v1/customresourcedefinitions", nil,
-            definition(group: "<id>.example.com"), name: "widgets.<id>.example.com",
-            concernsAll: discovered),
+            definition(group: "<id>.example.com"), name: "widgets.<id>.example.com"),
         CostSample("example.com/v1/widgets"),
         CostSample(
             "apiregistration.k8s.io/v1/apiservices", nil,
@@ -312,7 +310,7 @@ extension CostSample {
             "spec":{"group":"<id>.example.net","version":"v1","groupPriorityMinimum":1,
                     "versionPriority":1,"insecureSkipTLSVerify":true,
                     "service":{"namespace":"\(CostCluster.home)","name":"services-<id>"}}
-            """, name: "v1.<id>.example.net", concernsAll: discovered),
+            """, name: "v1.<id>.example.net"),
         CostSample("resource.k8s.io/v1/deviceclasses", nil, #""spec":{}"#),
         CostSample("resource.k8s.io/v1/resourceclaims", nil, #""spec":\#(devices)"#),
         CostSample(

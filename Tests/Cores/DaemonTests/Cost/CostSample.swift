@@ -73,7 +73,7 @@ extension ControllerName {
         case .replication: "replicationcontrollers"
         case .statefulSet, .mobility, .volumeUse: "statefulsets"
         case .daemonSet: "daemonsets"
-        case .job, .garbage: "jobs"
+        case .job, .garbage, .stuckDeletions: "jobs"
         case .cronJob: "cronjobs"
         case .ephemeralClaims: "ephemeral-pods"
         case .claims, .storageProtection: "persistentvolumeclaims"
