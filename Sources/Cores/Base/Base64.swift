@@ -34,12 +34,38 @@ public enum Base64 {
 
     /// Nil when the text is not Base64; line breaks are passed over.
     public static func decode(_ text: String) -> [UInt8]? {
-        var result: [UInt8] = []
-        result.reserveCapacity(text.utf8.count / 4 * 3)
+        var text: String = text
+        return text.withUTF8(decode(bytes:))
+    }
+
+    /// By byte; negative for one that is no digit.
+    private static let values: [Int32] = (0...UInt8.max).map { value(of: $0).map(Int32.init) ?? -1 }
+
+    /// The bytes of the whole groups of four digits with which the text begins.
+    private static func decodeGroups(_ text: UnsafeBufferPointer<UInt8>) -> [UInt8] {
+        let values: [Int32] = values
+        return Array(unsafeUninitializedCapacity: text.count / 4 * 3) { output, count in
+            var (read, written): (Int, Int) = (0, 0)
+            while read &+ 4 <= text.count {
+                let high: Int32 = values[Int(text[read])] << 6 | values[Int(text[read &+ 1])]
+                let low: Int32 = values[Int(text[read &+ 2])] << 6 | values[Int(text[read &+ 3])]
+                let bits: Int32 = high << 12 | low
+                guard bits >= 0 else { break }
+                output[written] = UInt8(truncatingIfNeeded: bits >> 16)
+                output[written &+ 1] = UInt8(truncatingIfNeeded: bits >> 8)
+                output[written &+ 2] = UInt8(truncatingIfNeeded: bits)
+                (read, written) = (read &+ 4, written &+ 3)
+            }
+            count = written
+        }
+    }
+
+    public static func decode(bytes text: UnsafeBufferPointer<UInt8>) -> [UInt8]? {
+        var result: [UInt8] = decodeGroups(text)
         var bits: UInt32 = 0
         var count = 0
         var padding = 0
-        for byte in text.utf8 {
+        for byte in text[(result.count / 3 * 4)...] {
             if byte == 10 || byte == 13 { continue }
             if byte == UInt8(ascii: "=") {
                 padding += 1

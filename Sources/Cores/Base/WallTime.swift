@@ -83,7 +83,12 @@ public struct WallTime: Hashable, Comparable, Sendable, Codable {
 
     /// Reads an RFC 3339 timestamp with any fraction and any offset; nil when it is not one.
     public init?(rfc3339 text: String) {
-        let bytes = Array(text.utf8)
+        var text: String = text
+        guard let time = text.withUTF8(WallTime.init(rfc3339Bytes:)) else { return nil }
+        self = time
+    }
+
+    public init?(rfc3339Bytes bytes: UnsafeBufferPointer<UInt8>) {
         func number(_ range: Range<Int>) -> Int64? {
             guard range.upperBound <= bytes.count else { return nil }
             var value: Int64 = 0

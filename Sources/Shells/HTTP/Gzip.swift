@@ -26,21 +26,52 @@ package final class Gzip: Sendable {
     }
 
     /// Until the last piece, zlib may keep some of the output back.
+    ///
+    /// zlib is six times slower on data that is compressed already, such as Helm's Secrets, and
+    /// saves a quarter of it at most. So a sample decides whether what follows is only stored.
     package func compress(_ bytes: [UInt8], isLast: Bool) -> [UInt8] {
         var output: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 64 * 1024)
-        bytes.withUnsafeBufferPointer { input in
-            stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
-            stream.pointee.avail_in = UInt32(input.count)
-            chunk.withUnsafeMutableBufferPointer { chunk in
-                repeat {
+        var rest: ArraySlice<UInt8> = bytes[...]
+        var storedCount: Int = Self.sampleBytes
+        while !rest.isEmpty {
+            let (sample, start): (Int, Int) = (min(Self.sampleBytes, rest.count), output.count)
+            run(rest.prefix(sample), level: Z_BEST_SPEED, Z_BLOCK, into: &output)
+            let isDense: Bool = (output.count - start) * 3 > sample * 2
+            // The longer the dense data has lasted, the later comes the next sample.
+            storedCount = isDense ? 4 * storedCount : Self.sampleBytes
+            let next: ArraySlice<UInt8> = rest.dropFirst(sample)
+                .prefix(isDense ? storedCount : 8 * Self.sampleBytes)
+            run(next, level: isDense ? Z_NO_COMPRESSION : Z_BEST_SPEED, Z_BLOCK, into: &output)
+            rest = rest.dropFirst(sample + next.count)
+        }
+        if isLast { run([], level: Z_BEST_SPEED, Z_FINISH, into: &output) }
+        return output
+    }
+
+    private static let sampleBytes: Int = 8 * 1024
+    private static let chunkBytes: Int = 64 * 1024
+
+    /// The level changes between blocks, where nothing is pending.
+    private func run(
+        _ bytes: ArraySlice<UInt8>, level: Int32, _ flush: Int32, into output: inout [UInt8]
+    ) {
+        guard !bytes.isEmpty || flush == Z_FINISH else { return }
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: Self.chunkBytes) { chunk in
+            stream.pointee.next_out = chunk.baseAddress
+            stream.pointee.avail_out = UInt32(chunk.count)
+            deflateParams(stream, level, Z_DEFAULT_STRATEGY)
+            bytes.withUnsafeBufferPointer { input in
+                stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
+                stream.pointee.avail_in = UInt32(input.count)
+                var free: Int = 0
+                while free == 0 {
+                    deflate(stream, flush)
+                    free = Int(stream.pointee.avail_out)
+                    output += UnsafeBufferPointer(rebasing: chunk.dropLast(free))
                     stream.pointee.next_out = chunk.baseAddress
                     stream.pointee.avail_out = UInt32(chunk.count)
-                    deflate(stream, isLast ? Z_FINISH : Z_NO_FLUSH)
-                    output += chunk.dropLast(Int(stream.pointee.avail_out))
-                } while stream.pointee.avail_out == 0
+                }
             }
         }
-        return output
     }
 }

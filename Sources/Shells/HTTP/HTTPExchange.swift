@@ -188,7 +188,7 @@ package final class HTTPExchange: Sendable {
         var body = body
         if isReadByPerson, head.isJSON { body = JSON.indented(body) }
         if acceptsGzip, body.count >= limits.gzipBytesMin, !head.has("content-encoding"),
-            let compressed = Gzip.compress(body)
+            let compressed = head.has("etag") ? pipeline.tagged.compress(body) : Gzip.compress(body)
         {
             body = compressed
             head.fields.append(("content-encoding", "gzip"))

@@ -56,6 +56,7 @@ final class HTTPPipeline: Sendable {
     let limits: HTTPLimits
     let requests: MemoryBudget
     let answers: MemoryBudget
+    let tagged: CompressedBodies = CompressedBodies()
 
     init(receiver: any HTTPRequestReceiver, limits: HTTPLimits) {
         self.receiver = receiver

@@ -15,6 +15,7 @@ package struct CertificateSubject: Sendable, Equatable {
     package let serial: UInt64
     /// When the certificate is good no more, in seconds of Unix time.
     package let expiry: Int64
+    private let start: Int64
     /// SHA-256 of the certificate in hexadecimal.
     package let fingerprint: String
     /// Who sends the requests of a connection with this certificate.
@@ -27,12 +28,10 @@ package struct CertificateSubject: Sendable, Equatable {
     }
 
     /// Reads the subject out of a client's certificate that nobody has verified: nil unless one of
-    /// the authorities (in PEM) issued it, for a client with a name, and it is valid now.
-    /// Without `now`, its dates are not checked.
-    package init?(der: [UInt8], issuedBy authorities: [String], at now: WallTime?) {
+    /// the authorities (in PEM) issued it, for a client with a name. ``isValid(at:)`` checks
+    /// its dates.
+    package init?(der: [UInt8], issuedBy authorities: [String]) {
         guard let certificate = try? Certificate(derEncoded: der),
-            certificate.notValidBefore <= now?.date ?? .distantFuture,
-            now?.date ?? .distantPast <= certificate.notValidAfter,
             let usages = try? certificate.extensions.extendedKeyUsage,
             usages.contains(.clientAuth) || usages.contains(.any)
         else { return nil }
@@ -49,6 +48,7 @@ package struct CertificateSubject: Sendable, Equatable {
 
     private init(_ certificate: Certificate, _ der: [UInt8]) {
         fingerprint = SHA256.hash(data: der).hexadecimal
+        start = Int64(certificate.notValidBefore.timeIntervalSince1970)
         expiry = Int64(certificate.notValidAfter.timeIntervalSince1970)
         (commonName, organizations) = Self.attributes(of: certificate.subject)
         authority = ClusterAuthority.id(of: certificate.issuer)
@@ -61,6 +61,8 @@ package struct CertificateSubject: Sendable, Equatable {
                     values: ["X509SHA256=\(fingerprint)"])
             ])
     }
+
+    package func isValid(at now: WallTime) -> Bool { start <= now.seconds && now.seconds < expiry }
 
     static func attributes(
         of name: DistinguishedName

@@ -28,6 +28,15 @@ import Testing
         #expect(try decompress(packed) == bytes)
     }
 
+    @Test func `text before and after dense data is still compressed`() throws {
+        var random = Random(seed: 1)
+        let dense = Array(Base64.encode((0..<150_000).map { _ in UInt8(random.below(256)) }).utf8)
+        let text = Array(String(repeating: #"{"name":"web","ready":true},"#, count: 80_000).utf8)
+        let packed = try #require(Gzip.compress(text + dense + text))
+        #expect(try decompress(packed) == text + dense + text)
+        #expect(packed.count < 4 * dense.count)
+    }
+
     @Test func `pieces make one body`() throws {
         var random = Random(seed: 1)
         let pieces = [0, 300_000, 5, 70_000].map { (0..<$0).map { _ in UInt8(random.below(256)) } }

@@ -36,7 +36,7 @@ import X509
         let lines = certificate.split(separator: "\n").filter { !$0.hasPrefix("-----") }
         let der = Array(try #require(Data(base64Encoded: lines.joined())))
         return try #require(
-            CertificateSubject(der: der, issuedBy: [authority.certificatePEM], at: now))
+            CertificateSubject(der: der, issuedBy: [authority.certificatePEM]))
     }
 
     @Test func `a client gets the certificate that it asks for`() throws {

@@ -17,7 +17,7 @@ import Testing
         let issued = try authority.issueUser("jane", groups: ["people", "admins"], at: now)
         let subject = try #require(
             CertificateSubject(
-                der: der(issued.certificatePEM), issuedBy: [authority.certificatePEM], at: now))
+                der: der(issued.certificatePEM), issuedBy: [authority.certificatePEM]))
         #expect(subject.commonName == "jane")
         #expect(subject.organizations.sorted() == ["admins", "people"])
         #expect(subject.authority == "a1")
@@ -29,7 +29,7 @@ import Testing
         func subject(_ name: String) throws -> CertificateSubject? {
             let issued = try authority.issueUser(name, groups: ["a,b"], at: now)
             return CertificateSubject(
-                der: try der(issued.certificatePEM), issuedBy: [authority.certificatePEM], at: now)
+                der: try der(issued.certificatePEM), issuedBy: [authority.certificatePEM])
         }
         #expect(try subject("Doe, John+x@a.b")?.commonName == "Doe, John+x@a.b")
         #expect(try subject("jane")?.organizations == ["a,b"])
@@ -40,10 +40,11 @@ import Testing
         let authority = try ClusterAuthority.create(id: "a1", at: now)
         let bytes = try der(authority.issueUser("jane", groups: [], at: now).certificatePEM)
         let trusted = [authority.certificatePEM]
-        #expect(CertificateSubject(der: bytes, issuedBy: trusted, at: now) != nil)
-        #expect(CertificateSubject(der: bytes, issuedBy: trusted, at: now + year) == nil)
+        let subject = try #require(CertificateSubject(der: bytes, issuedBy: trusted))
+        #expect(subject.isValid(at: now))
+        #expect(!subject.isValid(at: now + year))
         let early = WallTime(seconds: now.seconds - 86_400)
-        #expect(CertificateSubject(der: bytes, issuedBy: trusted, at: early) == nil)
+        #expect(!subject.isValid(at: early))
     }
 
     @Test func `one of another authority is nobody's, whatever it calls itself`() throws {
@@ -51,18 +52,18 @@ import Testing
         let namesake = try ClusterAuthority.create(id: "a1", at: now)
         let bytes = try der(namesake.issueUser("jane", groups: [], at: now).certificatePEM)
         #expect(
-            CertificateSubject(der: bytes, issuedBy: [authority.certificatePEM], at: now) == nil)
+            CertificateSubject(der: bytes, issuedBy: [authority.certificatePEM]) == nil)
         let both = [authority.certificatePEM, namesake.certificatePEM]
-        #expect(CertificateSubject(der: bytes, issuedBy: both, at: now) != nil)
-        #expect(CertificateSubject(der: bytes, issuedBy: [], at: now) == nil)
-        #expect(CertificateSubject(der: [1, 2, 3], issuedBy: both, at: now) == nil)
+        #expect(CertificateSubject(der: bytes, issuedBy: both) != nil)
+        #expect(CertificateSubject(der: bytes, issuedBy: []) == nil)
+        #expect(CertificateSubject(der: [1, 2, 3], issuedBy: both) == nil)
     }
 
     @Test func `an authority's own certificate is no client's`() throws {
         let authority = try ClusterAuthority.create(id: "a1", at: now)
         #expect(
             CertificateSubject(
-                der: try der(authority.certificatePEM), issuedBy: [authority.certificatePEM],
-                at: now) == nil)
+                der: try der(authority.certificatePEM), issuedBy: [authority.certificatePEM]
+            ) == nil)
     }
 }

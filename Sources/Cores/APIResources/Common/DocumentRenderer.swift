@@ -1,3 +1,4 @@
+package import JSON
 import Objects
 package import Store
 
@@ -51,69 +52,48 @@ package struct DocumentRenderer: Sendable {
 
     /// The text of `metadata.labels` in a stored document, or nil when it has none.
     func labels(of document: Document) -> ArraySlice<UInt8>? {
-        let bytes = document.bytes
-        guard bytes.starts(with: prefix) else { return nil }
-        return MemberScanner(bytes, from: prefix.count).value(of: "labels")
-    }
-}
-
-/// Finds one member of an object in well-formed JSON text without reading the others' values.
-private struct MemberScanner {
-    private let bytes: [UInt8]
-    private var position: Int
-
-    /// - Parameter position: just behind the object's opening brace.
-    init(_ bytes: [UInt8], from position: Int) {
-        self.bytes = bytes
-        self.position = position
+        guard isOwn(document) else { return nil }
+        return document.bytes.withUnsafeBufferPointer { bytes in
+            var scanner: JSONScanner = JSONScanner(bytes, at: prefix.count - 1)
+            return scanner.find("labels") ? document.bytes[scanner.skipValue()] : nil
+        }
     }
 
-    consuming func value(of name: StaticString) -> ArraySlice<UInt8>? {
-        while position < bytes.count, bytes[position] == UInt8(ascii: "\"") {
-            let nameStart = position + 1
-            skipString()
-            let nameEnd = position - 1
-            position += 1  // The colon: stored text has no spaces.
-            let valueStart = position
-            skipValue()
-            if nameEnd >= nameStart, valueStart <= position, position <= bytes.count,
-                nameEnd - nameStart == name.utf8CodeUnitCount,
-                name.withUTF8Buffer({ bytes[nameStart..<nameEnd].elementsEqual($0) })
-            {
-                return bytes[valueStart..<position]
+    /// Appends the document's `PartialObjectMetadata`.
+    package func appendMetadata(
+        of document: Document, as apiVersion: String, to output: inout [UInt8]
+    ) {
+        output += "{\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"".utf8
+        output += apiVersion.utf8
+        output += "\",\"metadata\":{".utf8
+        output += Self.versionName
+        output += document.modRevision.description.utf8
+        output.append(UInt8(ascii: "\""))
+        document.bytes.withUnsafeBufferPointer { bytes in
+            var scanner: JSONScanner = JSONScanner(bytes)
+            let members: Range<Int> =
+                scanner.find("metadata") ? scanner.skipValue().dropFirst().dropLast() : 0..<0
+            if !members.isEmpty { output.append(UInt8(ascii: ",")) }
+            output += scanner[members]
+        }
+        output += "}}".utf8
+    }
+
+    /// The document without its managed fields, which are often half of its text.
+    package func parseUnmanaged(_ document: Document) -> JSON {
+        let text: [UInt8] = document.bytes.withUnsafeBufferPointer { bytes in
+            var scanner: JSONScanner = JSONScanner(bytes)
+            guard scanner.find("metadata"), scanner.find("managedFields") else {
+                return document.bytes
             }
-            guard position < bytes.count, bytes[position] == UInt8(ascii: ",") else { return nil }
-            position += 1
+            let managed: Range<Int> = scanner.skipValue()
+            var text: [UInt8] = []
+            text.reserveCapacity(bytes.count)
+            text += scanner[0..<managed.lowerBound]
+            text += "[]".utf8
+            text += scanner[managed.upperBound..<bytes.count]
+            return text
         }
-        return nil
-    }
-
-    private mutating func skipString() {
-        position += 1
-        while position < bytes.count, bytes[position] != UInt8(ascii: "\"") {
-            position += bytes[position] == UInt8(ascii: "\\") ? 2 : 1
-        }
-        position += 1
-    }
-
-    private mutating func skipValue() {
-        var depth = 0
-        while position < bytes.count {
-            switch bytes[position] {
-            case UInt8(ascii: "\""):
-                skipString()
-                continue
-            case UInt8(ascii: "{"), UInt8(ascii: "["):
-                depth += 1
-            case UInt8(ascii: "}"), UInt8(ascii: "]"):
-                if depth == 0 { return }
-                depth -= 1
-            case UInt8(ascii: ",") where depth == 0:
-                return
-            default:
-                break
-            }
-            position += 1
-        }
+        return JSON(stored: text).withResourceVersion(document.modRevision)
     }
 }

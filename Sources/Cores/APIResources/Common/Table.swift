@@ -55,9 +55,7 @@ extension ResourceDefinition {
         table["columnDefinitions"] = withColumns ? .array(columns.map(\.json)) : .null
         table["rows"] = .array(
             inRowOrder(documents) { $0 }.map { document in
-                var row: JSON = ["cells": .array(cells(document, now: now))]
-                let conditions = strategy.rowConditions(document)
-                if !conditions.isEmpty { row["conditions"] = .array(conditions) }
+                var row: JSON = row(document, now: now)
                 switch include {
                 case .none: row["object"] = .null
                 case .metadata: row["object"] = Self.partialMetadata(document)
@@ -66,6 +64,14 @@ extension ResourceDefinition {
                 return row
             })
         return table
+    }
+
+    /// A document's row, without its `object`.
+    package func row(_ document: JSON, now: WallTime) -> JSON {
+        var row: JSON = ["cells": .array(cells(document, now: now))]
+        let conditions: [JSON] = strategy.rowConditions(document)
+        if !conditions.isEmpty { row["conditions"] = .array(conditions) }
+        return row
     }
 
     /// Items in the order of their rows. Most kinds keep that of their keys, and nothing is read.

@@ -1,136 +1,148 @@
-import APISchema
 import Base
 import JSON
 
-/// The reverse of ``ProtobufDecoder``: writes a JSON object as the message of its type.
+/// The reverse of ``ProtobufDecoder``: turns the JSON text of an object into the message of its
+/// type, in one pass and without a tree of values.
 ///
 /// Only the members that the object has are written. Go also writes the zero of every field that
 /// is no pointer, but reads a missing field as that zero.
-struct ProtobufEncoder {
-    private var writer: ByteWriter = ByteWriter()
+struct ProtobufEncoder: ~Copyable {
+    var scanner: JSONScanner
+    var writer: ProtobufWriter
 
-    /// The message that `build` writes.
-    static func message(_ build: (inout ProtobufEncoder) -> Void) -> [UInt8] {
-        var encoder: ProtobufEncoder = ProtobufEncoder()
-        build(&encoder)
-        return encoder.writer.take()
+    init(_ text: UnsafeBufferPointer<UInt8>) {
+        scanner = JSONScanner(text)
+        writer = ProtobufWriter(capacity: text.count)
     }
 
-    mutating func write(_ number: UInt32, bytes: [UInt8]) {
-        writer.writeVarint(UInt64(number) << 3 | 2)
-        writer.writeBytes(bytes)
+    /// Writes the value at the scanner's position as one field, and passes it. A value of another
+    /// type is left out; validation admits none but null in a list or map.
+    mutating func write(_ number: UInt32, as shape: Int = 0, _ plan: borrowing ProtobufPlan) {
+        let first: UInt8 = scanner.next
+        switch plan.shapes[shape] {
+        case .message(let slots):
+            let start: Int = writer.begin(number)
+            writeMembers(slots, plan)
+            writer.end(start)
+        case .embedded(let inner, let shape):
+            let start: Int = writer.begin(number)
+            write(inner, as: shape, plan)
+            writer.end(start)
+        case .list(let element) where first == UInt8(ascii: "["):
+            while scanner.nextElement() { write(number, as: element, plan) }
+        case .map(let value) where first == UInt8(ascii: "{"):
+            while let key = scanner.nextMember() {
+                let start: Int = writer.begin(number)
+                write(1, key)
+                write(2, as: value, plan)
+                writer.end(start)
+            }
+        case .schemaOrFlag(let schema):
+            let start: Int = writer.begin(number)
+            writer.write(1, integer: first == UInt8(ascii: "f") ? 0 : 1)
+            if first == UInt8(ascii: "{") {
+                write(2, as: schema, plan)
+            } else {
+                scanner.skipValue()
+            }
+            writer.end(start)
+        case .schemaOrList(let schema, let list):
+            let start: Int = writer.begin(number)
+            let isList: Bool = first == UInt8(ascii: "[")
+            write(isList ? 2 : 1, as: isList ? list : schema, plan)
+            writer.end(start)
+        case .json:
+            let start: Int = writer.begin(number)
+            let value: Range<Int> = scanner.skipValue()
+            writer.write(1, bytes: scanner[value])
+            writer.end(start)
+        case let shape where first == UInt8(ascii: "\""): write(number, scanner.readText(), shape)
+        case let shape: write(number, literal: scanner.skipValue(), shape)
+        }
     }
 
-    /// Begins a field whose bytes the caller appends to the message.
-    mutating func begin(_ number: UInt32, bytes count: Int) {
-        writer.writeVarint(UInt64(number) << 3 | 2)
-        writer.writeVarint(UInt64(count))
+    /// Writes the object at the scanner's position as fields of the message that is open.
+    mutating func writeMembers(_ plan: borrowing ProtobufPlan) {
+        if case .message(let slots) = plan.shapes[0] { writeMembers(slots, plan) }
     }
 
-    mutating func write(_ number: UInt32, text: String) {
-        writer.writeVarint(UInt64(number) << 3 | 2)
-        writer.writeString(text)
-    }
-
-    mutating func write(_ number: UInt32, message build: (inout ProtobufEncoder) -> Void) {
-        write(number, bytes: Self.message(build))
-    }
-
-    private mutating func write(_ number: UInt32, integer: Int64) {
-        writer.writeVarint(UInt64(number) << 3)
-        writer.writeVarint(UInt64(bitPattern: integer))
-    }
-
-    private mutating func write(_ number: UInt32, double: Double) {
-        writer.writeVarint(UInt64(number) << 3 | 1)
-        writer.writeRaw((0..<8).map { UInt8(truncatingIfNeeded: double.bitPattern >> (8 * $0)) })
-    }
-
-    /// Writes the members of an object. One without a number is unknown to Go, too.
-    mutating func writeFields(of object: JSON, _ type: ObjectSchema) {
-        writeFields(of: object, type, type.numbers)
-    }
-
-    private mutating func writeFields(
-        of object: JSON, _ type: ObjectSchema, _ numbers: MessageNumbers?
-    ) {
-        guard let numbers else { return }
-        for entry in numbers.ordered {
-            if case .embedded(let number, let name) = entry.number {
-                write(number) { $0.writeFields(of: object, type, numbers.embedded(name)) }
-            } else if let value = object[entry.name], !value.isNull,
-                let field = type.field(entry.name)
+    private mutating func writeMembers(_ slots: Range<Int>, _ plan: borrowing ProtobufPlan) {
+        guard scanner.next == UInt8(ascii: "{") else {
+            _ = scanner.skipValue()
+            return
+        }
+        while let name = scanner.nextMember() {
+            if scanner.next != UInt8(ascii: "n"),
+                let member = plan.member(scanner[name.range], in: slots)
             {
-                write(entry.number.number, value, field.schema)
+                write(member.number, as: member.shape, plan)
+            } else {
+                scanner.skipValue()
             }
         }
     }
 
-    private mutating func write(_ number: UInt32, _ value: JSON, _ schema: Schema) {
-        switch schema {
-        case .object(let type):
-            write(number) { $0.writeFields(of: value, type) }
-        case .list(let element, _):
-            for item in value.array ?? [] { write(number, item, element) }
-        case .map(let element, _):
-            for (key, item) in value.object ?? [:] {
-                write(number) { $0.writeEntry(key, item, element) }
-            }
-        case .userSchema(let form):
-            write(number) { $0.writeUserSchema(value, form) }
-        default:
-            writeScalar(number, value, schema)
-        }
+    private mutating func write(_ number: UInt32, _ text: JSONScanner.Text) {
+        guard text.hasEscapes else { return writer.write(number, bytes: scanner[text.range]) }
+        writer.write(number, text: unescaped(text))
     }
 
-    private mutating func writeEntry(_ key: String, _ value: JSON, _ schema: Schema) {
-        write(1, text: key)
-        // A list in a map is a message of its own, with the elements in field 1.
-        guard case .list = schema else { return write(2, value, schema) }
-        write(2) { $0.write(1, value, schema) }
-    }
-
-    /// A schema that stands in place of something else is one field of a message of two.
-    private mutating func writeUserSchema(_ value: JSON, _ form: UserSchemaForm) {
-        switch (form, value) {
-        case (.alone, _): writeFields(of: value, ApiextensionsV1.userSchema)
-        case (.orFlag, .bool): write(1, value, .boolean)
-        case (.orFlag, _):
-            write(1, true, .boolean)
-            write(2, value, .userSchema(.alone))
-        case (.orSchemas, .array): write(2, value, .list(of: .userSchema(.alone), .atomic))
-        case (.orNames, .array): write(2, value, .strings)
-        case (.orSchemas, _), (.orNames, _): write(1, value, .userSchema(.alone))
-        }
+    private func unescaped(_ text: JSONScanner.Text) -> String {
+        let end: Int = min(text.range.upperBound + 1, scanner.bytes.count)
+        return scanner.parse(text.range.lowerBound - 1..<end).string ?? ""
     }
 
     /// ``ProtobufValues`` describes the messages that JSON writes as one value.
-    private mutating func writeScalar(_ number: UInt32, _ value: JSON, _ schema: Schema) {
-        switch (schema, value) {
-        case (.string, .string(let text)), (.choice, .string(let text)):
-            write(number, text: text)
-        case (.boolean, .bool(let flag)): write(number, integer: flag ? 1 : 0)
-        case (.integer, .integer(let integer)): write(number, integer: integer)
-        case (.number, .integer(let integer)): write(number, double: Double(integer))
-        case (.number, .number(let double)): write(number, double: double)
-        case (.bytes, _): write(number, bytes: value.string.flatMap(Base.Base64.decode) ?? [])
-        // Versions before 0.17 stored blanks, and Go rejects a whole list for the text "null".
-        case (.quantity, .null): write(number) { $0.write(1, text: "0") }
-        case (.quantity, _): write(number) { $0.write(1, text: value.string ?? value.text) }
-        case (.any, _): write(number) { $0.write(1, bytes: value.bytes) }
-        case (.intOrString, _):
-            write(number) { message in
-                message.write(1, integer: value.string == nil ? 0 : 1)
-                message.write(2, integer: value.integer ?? 0)
-                message.write(3, text: value.string ?? "")
+    private mutating func write(
+        _ number: UInt32, _ text: JSONScanner.Text, _ shape: ProtobufPlan.Shape
+    ) {
+        switch shape {
+        case .text: write(number, text)
+        case .bytes:
+            let bytes: [UInt8]? =
+                text.hasEscapes
+                ? Base64.decode(unescaped(text)) : Base64.decode(bytes: scanner[text.range])
+            writer.write(number, bytes: bytes ?? [])
+        case .quantity:
+            let start: Int = writer.begin(number)
+            write(1, text)
+            writer.end(start)
+        case .intOrString:
+            let start: Int = writer.begin(number)
+            writer.write(1, integer: 1)
+            write(3, text)
+            writer.end(start)
+        case .time:
+            let start: Int = writer.begin(number)
+            if let time = WallTime(rfc3339Bytes: scanner[text.range]) {
+                writer.write(1, integer: time.seconds)
+                writer.write(2, integer: Int64(time.nanoseconds))
             }
-        case (.time, .string(let text)):
-            write(number) { message in
-                guard let time = WallTime(rfc3339: text) else { return }
-                message.write(1, integer: time.seconds)
-                message.write(2, integer: Int64(time.nanoseconds))
-            }
-        // What remains is null in a list or map: validation rejects values of another type.
+            writer.end(start)
+        default: break
+        }
+    }
+
+    private mutating func write(_ number: UInt32, literal: Range<Int>, _ shape: ProtobufPlan.Shape)
+    {
+        let bytes: UnsafeBufferPointer<UInt8> = scanner[literal]
+        var text: String { String(decoding: bytes, as: UTF8.self) }
+        let isNull: Bool = bytes.first == UInt8(ascii: "n")
+        switch shape {
+        case .boolean where !isNull:
+            writer.write(number, integer: bytes.first == UInt8(ascii: "t") ? 1 : 0)
+        case .integer: if let integer = Int64(text) { writer.write(number, integer: integer) }
+        case .number: if let double = Double(text) { writer.write(number, double: double) }
+        case .bytes: writer.announce(number, byteCount: 0)
+        case .quantity:
+            let start: Int = writer.begin(number)
+            // Versions before 0.17 stored blanks, and Go rejects a whole list for the text "null".
+            writer.write(1, text: isNull ? "0" : text)
+            writer.end(start)
+        case .intOrString:
+            let start: Int = writer.begin(number)
+            writer.write(2, integer: Int64(text) ?? 0)
+            writer.end(start)
         default: break
         }
     }

@@ -2,74 +2,83 @@ import APIResources
 import APISchema
 import APITypes
 import Base
-package import JSON
+import JSON
 import Objects
 
 extension ProtobufEnvelope {
     package static let streamMediaType: String = mediaType + ";stream=watch"
 
-    /// The body for an object, a list or a Status; nil when its kind has no protobuf form, as a
-    /// custom resource or a Table.
-    package static func body(of document: JSON) -> [UInt8]? {
-        let apiVersion: String = document.text("apiVersion")
-        let kind: String = document.text("kind")
-        guard let message = message(of: document, apiVersion, kind) else { return nil }
-        return head(apiVersion, kind, messageBytes: message.count) + message
+    /// The body for the JSON of an object, a list or a Status; nil when its kind has no protobuf
+    /// form, as a custom resource or a Table.
+    package static func body(of text: [UInt8]) -> [UInt8]? {
+        encode(text) { encoder, form in
+            encoder.writeHead(form)
+            let start: Int = encoder.writer.begin(2)
+            encoder.writeContent(form)
+            encoder.writer.end(start)
+        }
     }
 
     /// The body of a list up to its items.
     ///
     /// - Parameter list: has no items.
-    static func head(ofList list: JSON, itemBytes: Int) -> [UInt8] {
-        let (apiVersion, kind): (String, String) = (list.text("apiVersion"), list.text("kind"))
-        let metadata: [UInt8] = message(of: list, apiVersion, kind) ?? []
-        return head(apiVersion, kind, messageBytes: metadata.count + itemBytes) + metadata
+    static func head(ofList list: [UInt8], itemBytes: Int) -> [UInt8] {
+        let metadata: [UInt8] = encode(list) { $0.writeContent($1) } ?? []
+        let head: [UInt8]? = encode(list) { encoder, form in
+            encoder.writeHead(form)
+            encoder.writer.announce(2, byteCount: metadata.count + itemBytes)
+        }
+        return (head ?? []) + metadata
     }
 
-    private static func head(_ apiVersion: String, _ kind: String, messageBytes: Int) -> [UInt8] {
-        magic
-            + ProtobufEncoder.message { envelope in
-                envelope.write(1) { type in
-                    type.write(1, text: apiVersion)
-                    type.write(2, text: kind)
-                }
-                envelope.begin(2, bytes: messageBytes)
-            }
-    }
-
-    static func items(ofList list: JSON) -> [UInt8] {
-        var items: JSON = list
-        items["metadata"] = .none
-        return message(of: items, list.text("apiVersion"), list.text("kind")) ?? []
+    static func items(ofList list: [UInt8]) -> [UInt8] {
+        encode(list) { $0.writeItems($1) } ?? []
     }
 
     /// A `metav1.WatchEvent` behind its length in four bytes. Only its object has an envelope.
-    static func frame(event type: String, _ object: JSON) -> [UInt8] {
-        let event: [UInt8] = ProtobufEncoder.message { event in
-            event.write(1, text: type)
-            event.write(2) { $0.write(1, bytes: body(of: object) ?? object.bytes) }
-        }
-        return [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: event.count >> $0) } + event
+    static func frame(event type: String, _ text: [UInt8]) -> [UInt8] {
+        let object: [UInt8] = body(of: text) ?? text
+        var event: ProtobufWriter = ProtobufWriter(capacity: object.count)
+        event.write(1, text: type)
+        let start: Int = event.begin(2)
+        event.write(1, bytes: object)
+        event.end(start)
+        let count: Int = event.count
+        return [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: count >> $0) } + event.bytes
     }
 
-    private static func message(
-        of document: JSON, _ apiVersion: String, _ kind: String
-    ) -> [UInt8]? {
-        if let type = responseType(apiVersion, kind) {
-            return ProtobufEncoder.message { $0.writeFields(of: document, type) }
-        }
-        guard kind.hasByteSuffix("List"),
-            let type = responseType(apiVersion, String(kind.dropLastBytes(4)))
-        else { return nil }
-        // This one list has its two fields the other way round.
-        let isSwapped: Bool = apiVersion == "meta.k8s.io/v1beta1"
-        return ProtobufEncoder.message { list in
-            if let metadata = document["metadata"] {
-                list.write(isSwapped ? 2 : 1) { $0.writeFields(of: metadata, MetaV1.listMeta) }
+    /// What a text says that it is.
+    fileprivate struct Form {
+        let apiVersion: String
+        let kind: String
+        /// Of the items, in a list.
+        let plan: ProtobufPlan
+        let isList: Bool
+
+        /// One list has its two fields the other way round.
+        var itemsNumber: UInt32 { apiVersion == "meta.k8s.io/v1beta1" ? 1 : 2 }
+    }
+
+    private static func encode(_ text: [UInt8], _ write: (inout ProtobufEncoder, Form) -> Void)
+        -> [UInt8]?
+    {
+        text.withUnsafeBufferPointer { bytes in
+            func member(_ name: StaticString) -> String {
+                var scanner: JSONScanner = JSONScanner(bytes)
+                guard scanner.find(name), scanner.next == UInt8(ascii: "\"") else { return "" }
+                let value: Range<Int> = scanner.readText().range
+                return String(decoding: scanner[value], as: UTF8.self)
             }
-            for item in document["items"]?.array ?? [] {
-                list.write(isSwapped ? 1 : 2) { $0.writeFields(of: item, type) }
-            }
+            let (apiVersion, kind): (String, String) = (member("apiVersion"), member("kind"))
+            let own: ObjectSchema? = responseType(apiVersion, kind)
+            guard own != nil || kind.hasByteSuffix("List"),
+                let type = own ?? responseType(apiVersion, String(kind.dropLastBytes(4)))
+            else { return nil }
+            var encoder: ProtobufEncoder = ProtobufEncoder(bytes)
+            write(
+                &encoder,
+                Form(apiVersion: apiVersion, kind: kind, plan: .of(type), isList: own == nil))
+            return encoder.writer.bytes
         }
     }
 
@@ -85,8 +94,30 @@ extension ProtobufEnvelope {
     }
 }
 
+extension ProtobufEncoder {
+    fileprivate mutating func writeHead(_ form: ProtobufEnvelope.Form) {
+        writer.append(ProtobufEnvelope.magic)
+        let start: Int = writer.begin(1)
+        writer.write(1, text: form.apiVersion)
+        writer.write(2, text: form.kind)
+        writer.end(start)
+    }
+
+    fileprivate mutating func writeContent(_ form: ProtobufEnvelope.Form) {
+        guard form.isList else { return writeMembers(form.plan) }
+        if scanner.find("metadata") { write(3 - form.itemsNumber, .of(MetaV1.listMeta)) }
+        writeItems(form)
+    }
+
+    fileprivate mutating func writeItems(_ form: ProtobufEnvelope.Form) {
+        scanner.position = 0
+        guard scanner.find("items"), scanner.next == UInt8(ascii: "[") else { return }
+        while scanner.nextElement() { write(form.itemsNumber, form.plan) }
+    }
+}
+
 extension APIRequest {
-    /// Whether `Accept` ranks protobuf above JSON. The shell then sends
+    /// Whether `Accept` puts protobuf before JSON. The shell then sends
     /// ``APIResponse/inProtobuf``, wherever the response or error comes from.
     package var prefersProtobuf: Bool {
         let format: ResponseFormat? = try? ResponseFormat(
@@ -98,9 +129,7 @@ extension APIRequest {
 extension APIResponse {
     /// The response with its JSON body converted; unchanged where that has no protobuf form.
     package var inProtobuf: APIResponse {
-        guard contentType == "application/json",
-            let document = try? JSON(parsing: body, limits: .trusted),
-            let converted = ProtobufEnvelope.body(of: document)
+        guard contentType == "application/json", let converted = ProtobufEnvelope.body(of: body)
         else { return self }
         var response: APIResponse = self
         response.contentType = ProtobufEnvelope.mediaType

@@ -85,9 +85,7 @@ package enum ProtobufEnvelope {
     static func type(
         _ apiVersion: String, _ kind: String, _ registry: ResourceRegistry
     ) -> ObjectSchema? {
-        let stored = registry.definitions.first {
-            $0.resource.kind == kind && $0.resource.apiVersion == apiVersion
-        }
+        let stored: ResourceDefinition? = registry.definition(apiVersion: apiVersion, kind: kind)
         guard let type = stored?.schema ?? BodyTypes.schema(apiVersion: apiVersion, kind: kind),
             type.numbers != nil
         else { return nil }

@@ -41,36 +41,56 @@ struct DocumentList: Sendable {
 
     /// The whole list, if it had only these documents of the version that is served.
     func bytes(of documents: [Document], in format: ResponseFormat, now: WallTime) -> [UInt8] {
+        let renderer: DocumentRenderer = definition.renderer
+        let apiVersion: String = format.isBeta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1"
         switch format.shape {
         case .document, .aggregatedDiscovery:
-            return concatenated(documents)
+            let list: JSON = empty(definition.listKind, definition.resource.apiVersion)
+            return text(of: list, with: documents) {
+                renderer.append($0, namesType: definition.itemsNameType, to: &$1)
+            }
         case .partialMetadata, .partialMetadataList:
-            let items = documents.map { ResourceDefinition.partialMetadata($0.servedJSON) }
-            return format.bytes(of: [
-                "kind": "PartialObjectMetadataList", "apiVersion": "meta.k8s.io/v1",
-                "metadata": metadata, "items": .array(items),
-            ])
+            return text(of: empty("PartialObjectMetadataList", apiVersion), with: documents) {
+                renderer.appendMetadata(of: $0, as: apiVersion, to: &$1)
+            }
         case .table(let include):
-            let table = definition.table(
-                documents.map(\.servedJSON), listMetadata: metadata, include: include, now: now)
-            return format.bytes(of: table)
+            var table: JSON = definition.table(
+                [], listMetadata: metadata, include: include, now: now)
+            table["apiVersion"] = .string(apiVersion)
+            return text(of: table, with: definition.inRowOrder(documents) { $0.parse() }) {
+                definition.row(renderer.parseUnmanaged($0), now: now).write(into: &$1)
+                $1.removeLast()
+                $1 += ",\"object\":".utf8
+                switch include {
+                case .none: $1 += "null".utf8
+                case .metadata: renderer.appendMetadata(of: $0, as: apiVersion, to: &$1)
+                case .object: renderer.append($0, to: &$1)
+                }
+                $1.append(UInt8(ascii: "}"))
+            }
         }
     }
 
-    /// The list as the stored texts one after the other.
-    private func concatenated(_ documents: [Document]) -> [UInt8] {
+    private func empty(_ kind: String, _ apiVersion: String) -> JSON {
+        [
+            "kind": .string(kind), "apiVersion": .string(apiVersion), "metadata": metadata,
+            "items": [],
+        ]
+    }
+
+    /// - Parameter list: its last member is an empty array, which gets an item for each document.
+    private func text(
+        of list: JSON, with documents: [Document], _ append: (Document, inout [UInt8]) -> Void
+    ) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(documents.reduce(256) { $0 + $1.bytes.count + 48 })
-        bytes.append(contentsOf: "{\"kind\":\"\(definition.listKind)\",\"apiVersion\":\"".utf8)
-        bytes.append(contentsOf: definition.resource.apiVersion.utf8)
-        bytes.append(contentsOf: "\",\"metadata\":".utf8)
-        metadata.write(into: &bytes)
-        bytes.append(contentsOf: ",\"items\":[".utf8)
+        list.write(into: &bytes)
+        bytes.removeLast(2)
         for (index, document) in documents.enumerated() {
             if index > 0 { bytes.append(UInt8(ascii: ",")) }
-            definition.renderer.append(document, namesType: definition.itemsNameType, to: &bytes)
+            append(document, &bytes)
         }
-        bytes.append(contentsOf: "]}\n".utf8)
+        bytes += "]}\n".utf8
         return bytes
     }
 }

@@ -26,6 +26,8 @@ package struct ListPieces: Sendable {
     /// A piece ends with the document that takes it beyond this.
     package static let bytesMin: Int = 512 * 1_024
 
+    private static let keptBytesMax: Int = 8 << 20
+
     private enum Encoding: Sendable {
         case json, indentedJSON, yaml, protobuf
     }
@@ -36,9 +38,12 @@ package struct ListPieces: Sendable {
     /// The text of the list without items, whose array is its last member.
     private let frame: [UInt8]
     private var position: Int = 0
-    /// Protobuf tells its length first, so the items are encoded twice: first to count them.
+    /// Protobuf tells its length first, so all items are encoded before any is sent. Those that
+    /// are not among the ``kept`` ones are encoded again.
     private var isCounting: Bool
     private var countedBytes: Int = 0
+    private var kept: ArraySlice<[UInt8]> = []
+    private var keptCount: Int = 0
     package private(set) var isDone: Bool = false
 
     /// Nil unless the response is a long list.
@@ -50,7 +55,7 @@ package struct ListPieces: Sendable {
         encoding =
             if source.format.isYAML {
                 .yaml
-            } else if prefersProtobuf, ProtobufEnvelope.body(of: JSON(stored: frame)) != nil {
+            } else if prefersProtobuf, ProtobufEnvelope.body(of: frame) != nil {
                 .protobuf
             } else {
                 isIndented ? .indentedJSON : .json
@@ -63,14 +68,22 @@ package struct ListPieces: Sendable {
     }
 
     /// The memory that it holds besides the Store's.
-    package var heldBytes: Int { list.documents.count * MemoryLayout<Document>.stride }
+    package var heldBytes: Int {
+        let keptBytes: Int = isCounting ? list.documents.reduce(0) { $0 + $1.bytes.count } : 0
+        return list.documents.count * MemoryLayout<Document>.stride
+            + min(keptBytes, Self.keptBytesMax)
+    }
 
     /// The next bytes of the body, which may be none.
     package mutating func next() -> [UInt8] {
+        if !isCounting, let piece = kept.popFirst() {
+            isDone = kept.isEmpty && position == list.documents.count
+            return piece
+        }
         let isFirst: Bool = position == 0
         if isFirst, case .table = source.format.shape {
             list.documents = list.definition.inRowOrder(list.documents) {
-                source.list.definition.served($0).json
+                source.list.definition.served($0).parse()
             }
         }
         let documents: [Document] = list.piece(from: position)
@@ -78,12 +91,22 @@ package struct ListPieces: Sendable {
         let isLast: Bool = position == list.documents.count
         let items: [UInt8] = items(of: source.bytes(of: documents))
         guard !isCounting else {
-            countedBytes += items.count
-            if isLast { (isCounting, position) = (false, 0) }
+            count(items, isLast: isLast)
             return []
         }
         isDone = isLast
         return (isFirst ? head : separator) + items + (isLast ? tail : [])
+    }
+
+    private mutating func count(_ items: [UInt8], isLast: Bool) {
+        countedBytes += items.count
+        if countedBytes <= Self.keptBytesMax {
+            kept.append(items)
+            keptCount = position
+        }
+        guard isLast else { return }
+        (isCounting, position) = (false, keptCount)
+        if !kept.isEmpty { kept.insert(head, at: 0) }
     }
 
     private var member: String {
@@ -101,7 +124,7 @@ package struct ListPieces: Sendable {
             list[member] = .none
             return list.yaml + "\(member):\n".utf8
         case .protobuf:
-            return ProtobufEnvelope.head(ofList: JSON(stored: frame), itemBytes: countedBytes)
+            return ProtobufEnvelope.head(ofList: frame, itemBytes: countedBytes)
         }
     }
 
@@ -128,7 +151,7 @@ package struct ListPieces: Sendable {
                 ? Array(text.dropFirst(frame.count - 3).dropLast(3))
                 : Array(indented.dropFirst(head.count).dropLast(tail.count))
         case .yaml: return JSON(stored: text)[member]?.yaml ?? []
-        case .protobuf: return ProtobufEnvelope.items(ofList: JSON(stored: text))
+        case .protobuf: return ProtobufEnvelope.items(ofList: text)
         }
     }
 }

@@ -49,7 +49,7 @@ struct ResponseFormat: Sendable, Hashable {
     /// One event of a watch: a line of JSON, or a protobuf frame.
     func writeEvent(_ type: StaticString, _ object: JSON, into bytes: inout [UInt8]) {
         if isProtobuf {
-            bytes += ProtobufEnvelope.frame(event: type.description, versioned(object))
+            bytes += ProtobufEnvelope.frame(event: type.description, versioned(object).bytes)
         } else {
             bytes += "{\"type\":\"\(type)\",\"object\":".utf8
             write(object, into: &bytes)
@@ -128,8 +128,7 @@ enum ResponseOffer: Sendable {
 
 extension ResponseFormat {
     /// Picks the first media type of `Accept`, by weight and then by order, that is on offer.
-    /// Throws 406 when there is none. Protobuf comes last among those of its weight: objects are
-    /// stored as JSON, which costs nothing to serve.
+    /// Throws 406 when there is none.
     ///
     /// - Parameter hasProtobuf: whether the endpoint's own type has a protobuf form.
     init(
@@ -137,12 +136,12 @@ extension ResponseFormat {
     ) throws(StatusError) {
         // What nearly all clients say.
         if accept == "application/json" || accept == "*/*" { return }
-        if accept == "application/vnd.kubernetes.protobuf,application/json" { return }
+        if accept == "application/vnd.kubernetes.protobuf,application/json" {
+            isProtobuf = hasProtobuf
+            return
+        }
         let ranges = accept.splitBytes(separator: ",").map(MediaRange.init)
-            .enumerated().sorted {
-                ($1.element.weight, $0.element.cost, $0.offset)
-                    < ($0.element.weight, $1.element.cost, $1.offset)
-            }
+            .enumerated().sorted { ($1.element.weight, $0.offset) < ($0.element.weight, $1.offset) }
         if ranges.isEmpty { return }
         for (_, range) in ranges {
             guard let format = Self.matching(range, offer: offer),
@@ -213,12 +212,6 @@ struct MediaRange {
     var type = ""
     var parameters: [String: String] = [:]
     var weight = 1.0
-
-    /// Metadata is converted either way. Its list items name their kind only in JSON, which Go
-    /// clients would take for a difference.
-    fileprivate var cost: Int {
-        type == ProtobufEnvelope.mediaType && parameters["as"] == nil ? 1 : 0
-    }
 
     init(_ text: Substring) {
         for (index, part) in text.splitBytes(separator: ";").enumerated() {

@@ -150,7 +150,7 @@ package struct WatchStream: Sendable {
     /// with the time at which it is made, since the Store keeps none of a removal.
     private func ended(_ document: Document) -> Document {
         guard filter.definition.strategy.deletion.gracePeriod != nil else { return document }
-        var json = document.json
+        var json = document.parse()
         if json["metadata"]?["deletionGracePeriodSeconds"] == 0 { return document }
         if let end = json["metadata"]?["deletionTimestamp"]?.string {
             // Times in this form are ordered as their texts.
@@ -187,17 +187,22 @@ package struct WatchStream: Sendable {
         return output
     }
 
-    private var sendsStoredText: Bool { format.shape == .document && !format.isProtobuf }
+    private var sendsStoredText: Bool { format.shape == .document }
 
     private mutating func append(
         _ type: StaticString, _ document: Document, version: Revision?, to output: inout [UInt8]
     ) {
         guard sendsStoredText else {
             let version = version ?? document.modRevision
-            let json = document.json.withResourceVersion(version)
+            let json = document.parse().withResourceVersion(version)
             format.writeEvent(type, rendered(json, version), into: &output)
             hasSentColumns = true
             return
+        }
+        guard !format.isProtobuf else {
+            var text: [UInt8] = []
+            filter.definition.renderer.append(document, version: version, to: &text)
+            return output += ProtobufEnvelope.frame(event: type.description, text)
         }
         output.reserveCapacity(output.count + document.bytes.count + 96)
         output.append(contentsOf: "{\"type\":\"".utf8)

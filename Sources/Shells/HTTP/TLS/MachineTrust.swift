@@ -15,6 +15,8 @@ package final class MachineTrust: Sendable {
         var connections: ConnectionTrust<any Channel>
         /// The certificates of the trusted CAs.
         var authorityPEMs: [String]
+        /// Clients' certificates that one of these has issued. kubectl shows its own at every run.
+        var verified: [[UInt8]: CertificateSubject] = [:]
     }
 
     private struct Contexts {
@@ -31,6 +33,8 @@ package final class MachineTrust: Sendable {
 
     private let state: NIOLockedValueBox<State>
     private let isWorker: Bool
+
+    private static let verifiedMax: Int = 256
 
     package init(_ identity: IdentityDirectory.Contents) throws {
         isWorker = identity.isWorker
@@ -54,6 +58,7 @@ package final class MachineTrust: Sendable {
         let rejected: [any Channel] = state.withLockedValue { state in
             state.contexts = contexts
             state.authorityPEMs = identity.authorities.map(\.certificatePEM)
+            state.verified = [:]
             return state.connections.trust(issuers: Set(identity.authorities.map(\.id)))
         }
         for channel in rejected { channel.close(promise: nil) }
@@ -68,12 +73,9 @@ package final class MachineTrust: Sendable {
     }
 
     private func acceptsPeer(_ der: [UInt8]) -> Bool {
-        let authorities: [String] = state.withLockedValue { $0.authorityPEMs }
-        if CertificateSubject(der: der, issuedBy: authorities, at: .now) != nil { return true }
-        guard let subject = CertificateSubject(der: der, issuedBy: authorities, at: nil) else {
-            return false
-        }
-        return state.withLockedValue { $0.connections.acceptsAtAnyTime(PeerCertificate(subject)) }
+        guard let subject = verify(der) else { return false }
+        return subject.isValid(at: .now)
+            || state.withLockedValue { $0.connections.acceptsAtAnyTime(PeerCertificate(subject)) }
     }
 
     /// Takes those of a ``TrustUpdate``.
@@ -88,14 +90,24 @@ package final class MachineTrust: Sendable {
     /// Who shows this certificate, which TLS has not judged: a client whose certificate is bad gets
     /// an answer that says so, and not a broken connection.
     func identify(_ der: [UInt8], on channel: any Channel) -> ConnectionIdentity {
-        let authorities = state.withLockedValue { $0.authorityPEMs }
-        guard
-            let subject = CertificateSubject(der: der, issuedBy: authorities, at: .now)
-                ?? CertificateSubject(der: der, issuedBy: authorities, at: nil)
-                .flatMap({ ignoresDates(of: $0) ? $0 : nil }),
+        guard let subject = verify(der), subject.isValid(at: .now) || ignoresDates(of: subject),
             enter(subject, on: channel)
         else { return .refused }
         return .certificate(subject)
+    }
+
+    /// Checks the issuer of a certificate, and not its dates.
+    private func verify(_ der: [UInt8]) -> CertificateSubject? {
+        let (known, authorities): (CertificateSubject?, [String]) = state.withLockedValue {
+            ($0.verified[der], $0.authorityPEMs)
+        }
+        guard known == nil else { return known }
+        let subject: CertificateSubject? = CertificateSubject(der: der, issuedBy: authorities)
+        state.withLockedValue { state in
+            if state.verified.count >= Self.verifiedMax { state.verified = [:] }
+            if state.authorityPEMs == authorities { state.verified[der] = subject }
+        }
+        return subject
     }
 
     /// A worker takes a server's current certificate as its links do, or a wrong clock would leave

@@ -14,7 +14,7 @@ import Testing
     private var harness: VerbsHarness
 
     /// The metadata of the ConfigMap that each test begins with.
-    private let meta = Message().text(1, "a").text(3, "default").text(6, "3")
+    private let meta = Message().text(6, "3").text(1, "a").text(3, "default")
 
     init() throws {
         harness = try VerbsHarness()
@@ -50,13 +50,13 @@ import Testing
 
     @Test(arguments: [
         (protobuf, protobuf), (protobuf + ",application/json;q=0.9", protobuf),
-        ("text/html, " + protobuf, protobuf), (protobuf + ",application/json", "application/json"),
-        (protobuf + ", */*", "application/json"),
+        ("text/html, " + protobuf, protobuf), (protobuf + ",application/json", protobuf),
+        (protobuf + ", */*", protobuf),
         ("application/json," + protobuf, "application/json"),
         (metadata + "List,application/json", protobuf),
         (protobuf + ";as=Table;g=meta.k8s.io;v=v1,application/json;q=0.5", "application/json"),
     ])
-    mutating func `protobuf is sent only when it ranks above JSON`(
+    mutating func `protobuf is sent where it comes before JSON`(
         accept: String, contentType: String
     ) throws {
         let response = try send(.get, maps, accept: accept)
@@ -70,9 +70,11 @@ import Testing
         #expect(
             try send(.get, maps).body == envelope("v1", "ConfigMapList", list.message(2, configMap))
         )
+        // The fields of a message may come in any order.
+        let single = Message().message(1, Message().text(1, "a").text(3, "default").text(6, "3"))
         #expect(
             try send(.get, maps + "/a", accept: Self.metadata).body
-                == envelope("meta.k8s.io/v1", "PartialObjectMetadata", partial))
+                == envelope("meta.k8s.io/v1", "PartialObjectMetadata", single))
         #expect(
             try send(.get, maps, accept: Self.metadata + "List").body
                 == envelope("meta.k8s.io/v1", "PartialObjectMetadataList", list.message(2, partial))
@@ -107,7 +109,7 @@ import Testing
         ]
         let status = Message().text(1, "t").message(2, Message().varint(1, 60).varint(2, 0))
         #expect(
-            ProtobufEnvelope.body(of: token)
+            ProtobufEnvelope.body(of: token.bytes)
                 == envelope(
                     "authentication.k8s.io/v1", "TokenRequest", Message().message(3, status)))
     }
@@ -155,7 +157,7 @@ import Testing
     @Test(arguments: ProtobufFixtureTests.names)
     func `what kubectl sent means the same after it is encoded again`(name: String) throws {
         let document = try ProtobufFixtureTests.document(name)
-        let body = try #require(ProtobufEnvelope.body(of: document))
+        let body = try #require(ProtobufEnvelope.body(of: document.bytes))
         #expect(try ProtobufEnvelope.document(in: body, .builtIn) == document)
     }
 }
