@@ -1,5 +1,6 @@
 import Base
 import ContainerRuntime
+import Glibc
 import Foundation
 import HostSystem
 import Synchronization
@@ -115,7 +116,17 @@ final class PretendRuntime: Sendable {
                 return Self.wrapped(
                     state.containers.filter { wanted.isEmpty || $0.key == wanted }
                         .map { Self.entry(of: $0.value, $0.key) })
-            case "ExecSync": state.execs += 1
+            // containerd's own services, through which a command runs. It ends at once.
+            case "Get":
+                let specification: [UInt8] = Array(#"{"process":{}}"#.utf8)
+                return [2, 5, 1].reduce(WireMessage(specification)) { (inner, number: UInt64) in
+                    var outer: WireMessage = WireMessage()
+                    outer.append(number, inner.bytes)
+                    return outer
+                }
+            case "Exec":
+                state.execs += 1
+                for fifo in [3, 4].map(request.text) { close(open(fifo, O_WRONLY | O_NONBLOCK)) }
             default: break
             }
             return WireMessage()

@@ -24,6 +24,7 @@ private final class Puller: Sendable {
         root = "\(path)/root"
         state = "\(path)/state"
         disabled_plugins = ["io.containerd.nri.v1.nri", "io.containerd.internal.v1.opt"]
+        plugins."io.containerd.transfer.v1.local".max_concurrent_downloads = 300
         grpc.address = "\(path)/socket"
         plugins."io.containerd.grpc.v1.cri".cni.conf_dir = "\(path)/cni"
         plugins."io.containerd.grpc.v1.cri".registry.config_path = "\(path)"
@@ -108,6 +109,24 @@ private final class Puller: Sendable {
     private static let programs = [
         "containerd", "\(Puller.root)/.build/newer-runtime/usr/bin/containerd",
     ]
+
+    @Test(arguments: programs)
+    func `pulls that hang delay no other`(program: String) async throws {
+        let puller = try Puller(program)
+        defer { puller.stop() }
+        try await puller.waitUntilReady()
+        try await withThrowingDiscardingTaskGroup { group in
+            for number in 1...5 {
+                let image = puller.image("stalled\(number):1")
+                group.addTask {
+                    _ = try? await puller.client.pullImage(image, [], stallLimit: .minutes(5))
+                }
+            }
+            try await puller.wait { puller.lines.count { $0.hasSuffix("halfway") } == 5 }
+            #expect(try await puller.pull("other:1") != nil)
+            group.cancelAll()
+        }
+    }
 
     @Test(arguments: programs)
     func `a pull ends only when it stalls, also while it waits for another's layer`(program: String)

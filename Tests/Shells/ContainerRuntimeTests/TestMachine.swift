@@ -44,7 +44,8 @@ final class TestMachine: Sendable {
             throw Failed(reason: "the machine did not start; run docker-compose-free-scripts/setup")
         }
         let machine = "\(folder)/state/machines/machine-1"
-        client = try RuntimeClient(endpoint: "\(machine)/containerd.sock")
+        client = try RuntimeClient(
+            endpoint: "\(machine)/containerd.sock", fifoDirectory: "\(folder)/fifos")
         let conflist = CNIConfiguration.conflist(
             podCIDR: "10.244.1.0/24", bridge: "podmesh0", mtu: 1500)
         try conflist.write(

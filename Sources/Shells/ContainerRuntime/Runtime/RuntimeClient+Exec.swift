@@ -1,31 +1,36 @@
 import Base
 import GRPCCore
 import Kubelet
+import NIOConcurrencyHelpers
 import SwiftProtobuf
 
 extension RuntimeClient {
     /// Runs a command. It has timed out only if the runtime responded to other calls meanwhile.
     ///
-    /// Kubernetes waits two more minutes for the runtime's own verdict. That delays the failure of
-    /// a probe whose child process hangs, and still blames the container for a longer stall.
-    func execSync(
-        _ id: String, _ command: [String], _ timeout: Span, _ options: CallOptions
-    ) async throws -> RuntimeResponse {
-        // CRI counts whole seconds, and zero would be for ever.
-        let seconds: Int64 = max(1, (timeout + .milliseconds(999)).nanoseconds / 1_000_000_000)
-        let patience: Duration = min(.seconds(seconds) / 2, .seconds(5))
-        let deadline: ContinuousClock.Instant = .now + .nanoseconds(timeout.nanoseconds)
+    /// CRI's `ExecSync` would kill only the command itself then, and leave its children.
+    func execSync(_ id: String, _ command: [String], _ timeout: Span) async throws
+        -> RuntimeResponse
+    {
+        let limit: Duration = .nanoseconds(timeout.nanoseconds)
+        let patience: Duration = min(max(limit, .seconds(1)) / 2, .seconds(5))
+        let deadline: ContinuousClock.Instant = .now + limit
         async let hasStalled: Bool = stalls(for: patience, before: deadline, about: id)
+        let outputs: NIOLockedValueBox<[RemoteCommandChannel: [UInt8]]> = NIOLockedValueBox([:])
+        let keep: RemoteCommand.Sink = { channel, bytes in
+            outputs.withLockedValue {
+                let room: Int = Self.outputBytesMax - $0[channel, default: []].count
+                $0[channel, default: []] += bytes.prefix(room)
+            }
+        }
         do {
-            let response: Runtime_V1_ExecSyncResponse = try await runtime.execSync(
-                .with {
-                    $0.containerID = id
-                    $0.cmd = command
-                    $0.timeout = seconds
-                }, options: options)
-            let output: [UInt8] = Array(
-                (response.stdout + response.stderr).prefix(Self.outputBytesMax))
-            return .execution(exitCode: response.exitCode, output: output)
+            let code: UInt64 = try await PipedExec(in: id, of: self).run(
+                command, hasStdin: false, until: deadline, from: { _ in }, to: keep)
+            let both: [UInt8] = outputs.withLockedValue {
+                ($0[.stdout] ?? []) + ($0[.stderr] ?? [])
+            }
+            return .execution(
+                exitCode: Int32(truncatingIfNeeded: code),
+                output: Array(both.prefix(Self.outputBytesMax)))
         } catch let error as RPCError where error.code == .deadlineExceeded {
             guard try await hasStalled else { throw error }
             throw Kubelet.RuntimeError.stalled

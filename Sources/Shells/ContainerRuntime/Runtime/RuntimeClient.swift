@@ -35,6 +35,8 @@ package final class RuntimeClient: Sendable {
     let architectures: NIOLockedValueBox<[String: Set<String>]> = NIOLockedValueBox([:])
     /// The path of the runtime's socket.
     let endpoint: String
+    /// Where commands get their FIFOs. The runtime must see it under the same path.
+    let fifoDirectory: String
     package let driver: (any BuiltInDriver)?
     let connection: GRPCClient<Transport>
     let claimedFileSystems = ClaimedFileSystems(timeMax: .seconds(1)) {
@@ -45,8 +47,11 @@ package final class RuntimeClient: Sendable {
     private let lanes = Lane.allCases.map { TaskSemaphore(width: $0.width) }
 
     /// - Parameter endpoint: the path of the runtime's socket; `unix://` before it is allowed.
-    package init(endpoint: String, driver: (any BuiltInDriver)? = nil) throws {
-        self.driver = driver
+    package init(
+        endpoint: String, driver: (any BuiltInDriver)? = nil,
+        fifoDirectory: String = GuardFile.folder
+    ) throws {
+        (self.driver, self.fifoDirectory) = (driver, fifoDirectory)
         let path = endpoint.hasBytePrefix("unix://") ? String(endpoint.dropFirstBytes(7)) : endpoint
         self.endpoint = path
         let transport = try HTTP2ClientTransport.Posix(
@@ -212,7 +217,7 @@ package final class RuntimeClient: Sendable {
         case .listState(let podLogRoot):
             return .state(try await listState(podLogRoot: podLogRoot, options))
         case .execSync(let id, let command, let timeout):
-            return try await execSync(id, command, timeout, options)
+            return try await execSync(id, command, timeout)
         case .httpGet(let action): return try await HTTPProbe.get(action)
         case .tcpConnect(let host, let port, let timeout):
             try await HTTPProbe.connect(host: host, port: port, timeout: timeout)

@@ -1,5 +1,6 @@
 import GRPCCore
 import Glibc
+import JSON
 
 /// Where a client's input goes. Writes wait while the command does not read.
 package protocol CommandInput: Sendable {
@@ -16,7 +17,10 @@ extension RemoteCommand {
     package typealias Sink = @Sendable (RemoteCommandChannel, [UInt8]) async throws -> Void
 
     /// Whether its input is data, as opposed to nothing or the keys of a terminal.
-    package var readsData: Bool { stdin && !tty }
+    var readsData: Bool { stdin && !tty }
+
+    /// Whether CRI's streaming server can have a client's frames as they are.
+    package var suitsStreamingServer: Bool { if case .exec = target { tty } else { !readsData } }
 }
 
 extension RuntimeClient {
@@ -24,17 +28,21 @@ extension RuntimeClient {
     ///
     /// containerd's CRI service closes a command's stdin as soon as the command closes stdout or
     /// stderr, as `dd of=FILE` does, and then reports success (containerd/containerd#13936). So a
-    /// command that reads data never lets that service see the end of an output.
+    /// command that reads data never lets that service see the end of an output. It also passes
+    /// output on in pieces of 4 KiB, which is slow.
     package func carry(
         _ command: RemoteCommand, from feed: @escaping RemoteCommand.Feed,
         to sink: @escaping RemoteCommand.Sink
     ) async throws {
         do {
             switch command.target {
-            case .exec(let id, let arguments) where command.readsData:
-                try await PipedExec(in: id, of: self).run(arguments, from: feed) { channel, bytes in
+            case .exec(let id, let arguments) where !command.tty:
+                let code: UInt64 = try await PipedExec(in: id, of: self).run(
+                    arguments, hasStdin: command.stdin, from: feed
+                ) { channel, bytes in
                     if command.channels.contains(channel) { try await sink(channel, bytes) }
                 }
+                try await sink(.error, PipedExec.status(exitCode: code).bytes)
             case .attach(let id) where command.readsData:
                 try await attachHoldingOutputs(command, id, from: feed, to: sink)
             case .exec, .attach: try await stream(command, from: feed, to: sink)
@@ -44,13 +52,15 @@ extension RuntimeClient {
         }
     }
 
-    /// A call of containerd's own Tasks service. Only `Wait` has no time limit.
+    /// A call of containerd's own Tasks service.
     @discardableResult
-    func callTasks(_ method: String, _ request: WireMessage) async throws -> WireMessage {
+    func callTasks(
+        _ method: String, _ request: WireMessage,
+        _ options: CallOptions = .within(.now + .seconds(120))
+    ) async throws -> WireMessage {
         try await connection.call(
             "containerd.services.tasks.v1.Tasks", method, request,
-            metadata: Self.containerdMetadata,
-            method == "Wait" ? .defaults : .within(.now + .seconds(120)))
+            metadata: Self.containerdMetadata, options)
     }
 
     private func stream(
@@ -82,7 +92,7 @@ extension RuntimeClient {
         remaining.stderr = command.stderr && writers[1] >= 0
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
-                _ = try? await self.callTasks("Wait", .texts(id))
+                _ = try? await self.callTasks("Wait", .texts(id), .defaults)
                 for writer in writers where writer >= 0 { close(writer) }
             }
             try await stream(remaining, from: feed, to: sink)

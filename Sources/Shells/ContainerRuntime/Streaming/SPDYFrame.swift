@@ -1,6 +1,5 @@
 /// The frames of SPDY/3.1 that sessions of exec, attach and port-forward need.
 ///
-/// Header blocks that arrive are not looked into: the server's replies say nothing of use.
 /// Windows are not kept, as no implementation of this server keeps them; the transport's own
 /// back-pressure holds for all streams together.
 package enum SPDYFrame: Equatable, Sendable {
@@ -44,9 +43,7 @@ package struct SPDYEncoder {
             return Self.control(
                 type: 1, Self.bytes(stream) + Self.bytes(0) + [0, 0] + block)
         case .data(let stream, let bytes, let isLast):
-            var frame: [UInt8] = Self.bytes(stream & 0x7FFF_FFFF) + [isLast ? 1 : 0]
-            frame += Self.bytes(UInt32(bytes.count)).dropFirst()
-            return frame + bytes
+            return Self.data(bytes, on: stream, isLast: isLast)
         case .ping(let id):
             return Self.control(type: 6, Self.bytes(id))
         case .synReply(let stream, false):
@@ -54,6 +51,12 @@ package struct SPDYEncoder {
         case .synReply, .rstStream, .goAway, .other:
             preconditionFailure("podmesh does not send \(frame)")
         }
+    }
+
+    package static func data(_ bytes: [UInt8], on stream: UInt32, isLast: Bool) -> [UInt8] {
+        var frame: [UInt8] = Self.bytes(stream & 0x7FFF_FFFF) + [isLast ? 1 : 0]
+        frame += Self.bytes(UInt32(bytes.count)).dropFirst()
+        return frame + bytes
     }
 
     /// The pairs as SPDY writes them, in the zlib form that needs no compressor: one stored
@@ -94,9 +97,15 @@ package struct SPDYDecoder {
 
     private var buffer: [UInt8] = []
     private var start = 0
+    private let readHeaders: HeaderReader
+
+    /// Gets each header block once, in order. Returns nil for a malformed one.
+    package typealias HeaderReader = (ArraySlice<UInt8>) -> [(name: String, value: String)]?
 
     /// - Parameter frameBytesMax: a frame's length has 24 bits, but servers send far smaller ones.
-    package init(frameBytesMax: Int = 1 << 20) { self.frameBytesMax = frameBytesMax }
+    package init(frameBytesMax: Int = 1 << 20, readHeaders: @escaping HeaderReader = { _ in [] }) {
+        (self.frameBytesMax, self.readHeaders) = (frameBytesMax, readHeaders)
+    }
 
     package mutating func feed(_ bytes: some Sequence<UInt8>) {
         if start > 0 {
@@ -122,7 +131,10 @@ package struct SPDYDecoder {
         let first = length >= 4 ? number(at: 8) : nil
         let second = length >= 8 ? number(at: 12) : nil
         switch (UInt16(word & 0xFFFF), first, second) {
-        case (1, let stream?, _): return .synStream(stream: stream, headers: [])
+        case (1, let stream?, _):
+            let block: ArraySlice<UInt8> = buffer[start..<start + 8 + length].dropFirst(18)
+            guard let headers = readHeaders(block) else { throw Malformed() }
+            return .synStream(stream: stream, headers: headers.map(SPDYHeader.init))
         case (2, let stream?, _): return .synReply(stream: stream, isLast: flags & 1 != 0)
         case (3, let stream?, let status?): return .rstStream(stream: stream, status: status)
         case (6, let id?, _): return .ping(id: id)

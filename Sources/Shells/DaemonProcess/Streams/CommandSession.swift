@@ -1,6 +1,7 @@
 import ContainerRuntime
 import HTTP
 import JSON
+import NIOConcurrencyHelpers
 import Objects
 
 /// One session of exec or attach over a WebSocket.
@@ -8,6 +9,7 @@ struct CommandSession: Sendable {
     private let command: RemoteCommand
     private let form: CommandProtocol
     private let socket: WebSocketConnection
+    private let hasGreeted: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
 
     /// How long a command may go on after the runtime has all the input of a client that has left.
     static let inputGrace: Duration = .seconds(30)
@@ -20,10 +22,18 @@ struct CommandSession: Sendable {
 
     /// Runs until the command has ended, or the client has gone away, which cancels the task.
     func run(in runtime: RuntimeClient) async {
-        // An empty message tells the client that the session is open.
-        try? await send(command.stdout ? .stdout : .error, [])
-        await runtime.carryReportingFaults(command, from: carryInput, to: send)
+        await runtime.carryReportingFaults(command, from: carryInput) { channel, bytes in
+            await greet()
+            try await send(channel, bytes)
+        }
         socket.close()
+    }
+
+    /// An empty message tells the client that the session is open. Sent right after the upgrade, it
+    /// could reach client-go before that has set up its streams, and kubectl would print an error.
+    private func greet() async {
+        guard hasGreeted.withLockedValue({ !exchange(&$0, with: true) }) else { return }
+        try? await send(command.stdout ? .stdout : .error, [])
     }
 
     private func send(_ channel: RemoteCommandChannel, _ bytes: [UInt8]) async throws {
@@ -36,6 +46,7 @@ struct CommandSession: Sendable {
     }
 
     private func carryInput(to input: any CommandInput) async {
+        await greet()
         // If the command reads no more, its output and its end are still to come.
         try? await socket.source.pass { message in
             switch form.decode(message) {

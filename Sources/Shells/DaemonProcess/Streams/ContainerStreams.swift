@@ -5,7 +5,6 @@ import Daemon
 import HTTP
 import HostSystem
 import JSON
-import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Objects
@@ -113,7 +112,7 @@ struct ContainerStreams: Sendable {
 
     private func run(_ command: RemoteCommand, for client: DaemonShell.ClientExchange) {
         let grace: Duration = command.isPiped ? CommandSession.inputGrace : .zero
-        if Self.wantsSPDY(client), command.readsData {
+        if Self.wantsSPDY(client), !command.suitsStreamingServer {
             guard let name = Self.choose(from: Self.spdyProtocols, for: client) else {
                 return refuseUpgrade(client.exchange)
             }
@@ -123,13 +122,7 @@ struct ContainerStreams: Sendable {
                     .run(from: source, in: runtime)
             }
         }
-        if Self.wantsSPDY(client) {
-            spliceSPDY(client, protocols: Self.spdyProtocols) { [runtime] name, body in
-                try await runtime.tunnel(
-                    to: try await runtime.streamingURL(of: command), protocol: name, body)
-            }
-            return
-        }
+        if Self.wantsSPDY(client) { return spliceSPDY(command, for: client) }
         let agreement = WebSocketConnection.agree(
             on: client.request, protocols: CommandProtocol.all.map(\.name),
             unnamed: CommandProtocol.oldest.name)
@@ -165,14 +158,21 @@ struct ContainerStreams: Sendable {
         _ ports: [Int], of sandboxID: String, for client: DaemonShell.ClientExchange
     ) {
         if Self.wantsSPDY(client) {
-            spliceSPDY(client, protocols: ["portforward.k8s.io"]) { [runtime] _, body in
-                try await runtime.portForward(sandboxID: sandboxID, body)
+            guard let name = Self.choose(from: ["portforward.k8s.io"], for: client) else {
+                return refuseUpgrade(client.exchange)
             }
-            return
+            return serve(client.exchange) { [runtime] exchange, source in
+                try await Self.upgradeToSPDY(exchange, protocol: name, into: source)
+                let channel: any Channel = exchange.channel
+                await PortForwardSession(sandboxID: sandboxID, runtime: runtime) {
+                    try? await channel.writeAndFlush(ByteBuffer(bytes: $0)).get()
+                }.runStreams(from: source)
+                channel.finishOutput(.forClient)
+            }
         }
         var protocols = [Self.portForwardProtocol]
         var unnamed: String?
-        if (1...PortForwardChannels.portsMax).contains(ports.count) {
+        if (1...PortForwardSession.portsMax).contains(ports.count) {
             protocols.append(Self.portChannelsProtocol)
             unnamed = Self.portChannelsProtocol
         }
@@ -180,48 +180,15 @@ struct ContainerStreams: Sendable {
             on: client.request, protocols: protocols, unnamed: unnamed)
         guard let agreement else { return refuseUpgrade(client.exchange) }
         serve(client.exchange) { [runtime] exchange, source in
-            try await runtime.portForward(sandboxID: sandboxID) { reader, writer in
-                let socket = try await WebSocketConnection.upgrade(
-                    exchange, by: agreement, into: source)
-                if agreement.name == Self.portChannelsProtocol {
-                    let channels = PortForwardChannels(ports: ports)
-                    try? await Self.carry(channels, socket, &reader, writer)
-                } else {
-                    try? await SPDYSplice.run(source, &reader, writer) {
-                        try await socket.send($0)
-                    }
-                }
-                socket.close()
+            let socket: WebSocketConnection = try await WebSocketConnection.upgrade(
+                exchange, by: agreement, into: source)
+            let session: PortForwardSession = PortForwardSession(
+                sandboxID: sandboxID, runtime: runtime, send: { try? await socket.send($0) })
+            guard agreement.name == Self.portForwardProtocol else {
+                return await session.runChannels(to: ports, over: socket)
             }
-        }
-    }
-
-    /// Carries both directions of a session of channels until either side ends.
-    private static func carry(
-        _ channels: PortForwardChannels, _ socket: WebSocketConnection,
-        _ reader: inout TunnelReader, _ writer: TunnelWriter
-    ) async throws {
-        let shared = NIOLockedValueBox(channels)
-        for greeting in channels.greetings { try await socket.send(greeting) }
-        try await writer.write(shared.withLockedValue { $0.open() })
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask {
-                try await socket.source.pass { message in
-                    let frames = shared.withLockedValue { $0.toRuntime(message) }
-                    if !frames.isEmpty { try await writer.write(frames) }
-                }
-            }
-            reading: while let bytes = try await reader.next() {
-                for output in try shared.withLockedValue({ try $0.toClient(bytes) }) {
-                    switch output {
-                    // The input of a client that has left may still be on its way.
-                    case .message(let message): try? await socket.send(message)
-                    case .answer(let frame): try await writer.write(frame)
-                    case .close: break reading
-                    }
-                }
-            }
-            group.cancelAll()
+            await session.runStreams(from: source)
+            socket.close()
         }
     }
 
@@ -250,20 +217,16 @@ struct ContainerStreams: Sendable {
         }
     }
 
-    typealias TunnelBody = @Sendable (inout TunnelReader, TunnelWriter) async throws -> Void
-
     /// The runtime's streaming server speaks SPDY itself: the client's bytes go there as they are.
     /// The client is answered when the session with the runtime is open, so that its streams are
     /// accepted at once, and it learns what stood in the way.
-    private func spliceSPDY(
-        _ client: DaemonShell.ClientExchange, protocols: [String],
-        _ open: @escaping @Sendable (_ protocol: String, @escaping TunnelBody) async throws -> Void
-    ) {
-        guard let chosen = Self.choose(from: protocols, for: client) else {
+    private func spliceSPDY(_ command: RemoteCommand, for client: DaemonShell.ClientExchange) {
+        guard let chosen = Self.choose(from: Self.spdyProtocols, for: client) else {
             return refuseUpgrade(client.exchange)
         }
-        serve(client.exchange) { exchange, source in
-            try await open(chosen) { reader, writer in
+        serve(client.exchange) { [runtime] exchange, source in
+            let url: String = try await runtime.streamingURL(of: command)
+            try await runtime.tunnel(to: url, protocol: chosen) { reader, writer in
                 try await Self.upgradeToSPDY(exchange, protocol: chosen, into: source)
                 let channel = exchange.channel
                 try? await SPDYSplice.run(source, &reader, writer) {

@@ -4,8 +4,8 @@ import NIOConcurrencyHelpers
 import NIOCore
 import OutboundHTTP
 
-/// One session of exec or attach over SPDY, for a command that reads data. Other commands'
-/// frames go to the runtime as they are.
+/// One session of exec or attach over SPDY, for a command whose frames cannot go to the runtime as
+/// they are.
 ///
 /// The streams are told apart by their order, in which all versions of client-go open them.
 struct SPDYCommandSession: Sendable {
@@ -71,16 +71,12 @@ struct SPDYCommandSession: Sendable {
         await runtime.carryReportingFaults(command, from: feed) { channel, bytes in
             guard let stream = stream(of: channel), let message = form.encode(channel, bytes)
             else { return }
-            await send(Self.data(Array(message.dropFirst()), on: stream, isLast: false))
+            await send(SPDYEncoder.data(Array(message.dropFirst()), on: stream, isLast: false))
         }
         offer.finish()
-        await send(streams.withLockedValue { $0 }.flatMap { Self.data([], on: $0, isLast: true) })
+        let all: [UInt32] = streams.withLockedValue { $0 }
+        await send(all.flatMap { SPDYEncoder.data([], on: $0, isLast: true) })
         channel.finishOutput(.forClient)
-    }
-
-    private static func data(_ bytes: [UInt8], on stream: UInt32, isLast: Bool) -> [UInt8] {
-        var encoder: SPDYEncoder = SPDYEncoder()
-        return encoder.encode(.data(stream: stream, bytes: bytes, isLast: isLast))
     }
 
     /// Ignores a client that is gone, whose input may still be on its way.

@@ -3,6 +3,7 @@ import ContainerRuntime
 import DaemonProcess
 import Disk
 import Gossip
+import HTTP
 import JSON
 import NIOCore
 import NodeConfiguration
@@ -130,13 +131,13 @@ extension FuzzDecoder {
             ]
         },
         check: { bytes in
-            var whole = SPDYDecoder()
+            var whole = SPDYDecoder(readHeaders: SPDYHeaderReader().headers)
             whole.feed(bytes)
             var expected: [SPDYFrame] = []
             _ = take(from: &whole, into: &expected)
             // What comes in pieces is what comes at once. A frame that is refused ends the
             // connection, so nothing is fed behind it.
-            var pieces = SPDYDecoder()
+            var pieces = SPDYDecoder(readHeaders: SPDYHeaderReader().headers)
             var frames: [SPDYFrame] = []
             for byte in bytes.prefix(512) {
                 pieces.feed(CollectionOfOne(byte))

@@ -1,6 +1,4 @@
-import GRPCCore
 import NIOCore
-import SwiftProtobuf
 
 /// The writing side of a tunnel.
 package struct TunnelWriter: Sendable {
@@ -23,24 +21,6 @@ package struct TunnelReader {
 }
 
 extension RuntimeClient {
-    /// Carries a client's own SPDY/3.1 connection to the runtime's port forwarding for a sandbox:
-    /// the bytes after the client's upgrade (or inside its `SPDY/3.1+portforward.k8s.io`
-    /// WebSocket messages) are exactly the bytes that the runtime expects.
-    package func portForward<Result>(
-        sandboxID: String,
-        _ body: (inout TunnelReader, TunnelWriter) async throws -> Result
-    ) async throws -> Result {
-        let url: String
-        do {
-            url = try await runtime.portForward(
-                .with { $0.podSandboxID = sandboxID }, options: .within(.now + .seconds(30))
-            ).url
-        } catch let error as RPCError {
-            throw StreamingError(description: error.message)
-        }
-        return try await tunnel(to: url, protocol: "portforward.k8s.io", body)
-    }
-
     /// Carries a client's own SPDY/3.1 connection to a session of ``streamingURL(of:)``.
     package func tunnel<Result>(
         to url: String, protocol name: String,
