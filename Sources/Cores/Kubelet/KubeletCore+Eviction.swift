@@ -13,6 +13,10 @@ struct UsageTrack: Sendable {
     var hasCleared = false
     /// When each pressure was last seen: it is told for a while after it has passed.
     var seen: [Pressure: Instant] = [:]
+    /// The disk was last relieved by an eviction, whose Pod might return and fill it again.
+    var hasEvictedForDisk: Bool = false
+    /// When the regular reading is due, during an extra one that may only end the disk's pressure.
+    var postponedAt: Instant?
 
     func pressures(_ limits: KubeletLimits, at now: Instant) -> [Pressure] {
         guard !seen.isEmpty else { return [] }
@@ -76,15 +80,21 @@ extension KubeletCore {
     ) -> Bool {
         guard ticket == usage.ticket else { return false }
         usage.ticket = nil
-        usage.nextAt = now + limits.statisticsPeriod
+        let regularAt: Instant? = usage.postponedAt.take()
+        usage.nextAt = regularAt ?? now + limits.statisticsPeriod
         guard case .success(.statistics(var statistics)) = result else { return true }
+        let shortages = Shortage.all(in: statistics, limits)
+        let isDiskShort: Bool = shortages.contains { $0.pressure == .disk }
+        if !isDiskShort, !usage.hasEvictedForDisk || !node.pressures.contains(.disk) {
+            (usage.seen[.disk], usage.hasEvictedForDisk) = (nil, false)
+        }
+        guard regularAt == nil else { return true }
         statistics.claims.merge(csi.statistics) { first, _ in first }
         usage.previous = usage.newest
         usage.newest = statistics
         warmer.onDiskMeasured()
-        let shortages = Shortage.all(in: statistics, limits)
         for shortage in shortages { usage.seen[shortage.pressure] = now }
-        if shortages.contains(where: { $0.pressure == .disk }) { reclaimDisk(now, &out) }
+        if isDiskShort { reclaimDisk(now, &out) }
         if endGreedy(statistics, now, &out) { return true }
         // Pods pay only when what nobody uses was not enough.
         if let first = shortages.first {
@@ -137,6 +147,7 @@ extension KubeletCore {
             victims.append(EvictionRank(pod, shortage.resource, statistics))
         }
         guard let victim = victims.min() else { return }
+        if shortage.pressure == .disk { usage.hasEvictedForDisk = true }
         out.append(.mark("pod evicted under \(shortage.pressure.rawValue)"))
         let message = "The node was low on resource: \(shortage.resource.rawValue). "
             + "Threshold quantity: \(BinarySize.text(shortage.threshold)), "

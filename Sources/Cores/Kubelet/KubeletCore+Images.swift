@@ -49,7 +49,13 @@ extension KubeletCore {
         _ ticket: Ticket, _ result: Result<RuntimeResponse, RuntimeError>, _ now: Instant,
         _ out: inout Outbox<KubeletEffect>
     ) -> Bool {
-        if images.removing.removeValue(forKey: ticket) != nil { return true }
+        if images.removing.removeValue(forKey: ticket) != nil {
+            if images.removing.isEmpty, usage.ticket == nil, node.pressures.contains(.disk) {
+                usage.postponedAt = usage.postponedAt ?? usage.nextAt
+                usage.nextAt = now
+            }
+            return true
+        }
         guard ticket == images.listing else { return false }
         images.listing = nil
         let isNeeded = images.isNeeded
@@ -120,7 +126,8 @@ extension KubeletCore {
         var freed: Int64 = 0
         let idle = present.filter { image in
             guard let use = images.uses[image.id] else { return false }
-            return use.lastUsed < now && use.firstSeen + limits.imageAgeMin <= now
+            // An unused image goes before any Pod does, however new it is.
+            return use.lastUsed < now && (isNeeded || use.firstSeen + limits.imageAgeMin <= now)
         }.sorted { left, right in
             let (first, second) = (images.uses[left.id], images.uses[right.id])
             let keys = (

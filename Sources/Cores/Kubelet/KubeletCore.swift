@@ -136,6 +136,7 @@ package struct KubeletCore: Sendable {
                 withPod(uid, now, &out) { $0.advance(&$1) }
             }
         case .serviceChanged(let key, let json): sources.services[key.namespace]?[key.name] = json
+        case .endingNamespaces(let names): sources.endingNamespaces = names
         case .volumesChanged(let changes):
             reclaimer.onVolumesChanged(changes)
             if configuration.fencing.hasWatchdog { fences.watchdog.onVolumesChanged(changes) }
@@ -240,12 +241,10 @@ package struct KubeletCore: Sendable {
         _ changes: [(ObjectKey, JSON?)], _ now: Instant, _ out: inout Outbox<KubeletEffect>
     ) {
         var changed: Set<ObjectKey> = []
-        var authorities: Set<ObjectKey> = []
+        var renewing: Set<ObjectKey> = []
         for (key, json) in changes {
-            if key.name == Self.authoritiesName, let known = sources.documents[key],
-                known?["data"] != json?["data"]
-            {
-                authorities.insert(key)
+            if let known = sources.documents[key], Self.outdatesTokens(key, known, json) {
+                renewing.insert(key)
             }
             sources.documents[key] = .some(json)
             changed.insert(key)
@@ -256,14 +255,23 @@ package struct KubeletCore: Sendable {
         for uid in order {
             guard let pod = pods[uid], pod.needs.documents.contains(where: changed.contains)
             else { continue }
-            withPod(uid, now, &out) { pod, turn in
-                // The keys for tokens change with the authorities.
-                if pod.needs.documents.contains(where: authorities.contains) {
-                    pod.volumes.tokenRenewals = [:]
-                }
-                pod.onSourcesChanged(&turn)
+            if pod.needs.documents.contains(where: renewing.contains) {
+                // One that is on its way may be outdated too.
+                tokenRequests = tokenRequests.filter { $0.value.uid != uid }
+                pods[uid]?.volumes.tokensAsked = []
+                pods[uid]?.volumes.tokenRenewals = [:]
+                pods[uid]?.volumes.tokenRetry.hasten()
             }
+            withPod(uid, now, &out) { $0.onSourcesChanged(&$1) }
         }
+    }
+
+    /// The keys for tokens change with the authorities, and a recreated account has another UID.
+    private static func outdatesTokens(_ key: ObjectKey, _ old: JSON?, _ new: JSON?) -> Bool {
+        guard key.resource == .serviceAccounts else {
+            return key.name == authoritiesName && old?["data"] != new?["data"]
+        }
+        return new != nil && old?["metadata"]?["uid"] != new?["metadata"]?["uid"]
     }
 
     /// The ConfigMap of each namespace that says whom its Pods trust.

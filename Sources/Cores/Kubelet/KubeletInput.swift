@@ -63,6 +63,8 @@ package enum KubeletInput: Sendable {
     /// The sockets in `plugins_registry` by path, each with a text that changes when it is
     /// replaced; at first and at each change.
     case pluginSockets([String: String])
+    /// All namespaces that are being deleted.
+    case endingNamespaces(Set<String>)
     /// A device plugin has listed its devices; nil when it is gone.
     case devicePlugin(resource: String, DevicePlugin?)
 

@@ -9,8 +9,8 @@ package struct KubeletLimits: Sendable, Equatable {
     /// Containers of a kind and volumes of one Pod, and what one container mounts. The API has no
     /// bounds for them; a Pod with more is rejected.
     package var podPartsMax = 256
-    /// Images pulled at once; further pulls wait their turn.
-    package var parallelPullsMax = 4
+    /// Images pulled at once; further pulls wait their turn. With few, slow pulls delay other Pods.
+    package var parallelPullsMax = 100
     /// Runtime requests at once besides pulls, new sandboxes and what waits for containers; further
     /// ones wait their turn.
     package var operationsInFlightMax = 64
@@ -72,6 +72,8 @@ package struct KubeletLimits: Sendable, Equatable {
     package var evictionMemoryAvailable: Int64 = 100 * 1_024 * 1_024
     package var evictionNodeDiskPercent: Int64 = 10
     package var evictionImageDiskPercent: Int64 = 15
+    /// A larger disk has the thresholds of one of this size.
+    package var evictionDiskBytesMax: Int64 = 64 << 30
     package var evictionInodesPercent: Int64 = 5
     package var evictionProcessesPercent: Int64 = 2
     /// How long a pressure is told after it was last seen.

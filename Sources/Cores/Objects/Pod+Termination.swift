@@ -8,6 +8,11 @@ extension Pod {
         condition(Self.awaitsReplacementCondition)?.isTrue ?? false
     }
 
+    /// The kubelet gives it to a StatefulSet's Pod that has yet to become Ready.
+    package static let neverReadyCondition: String = "podmesh.io/NeverReady"
+
+    package var wasNeverReady: Bool { condition(Self.neverReadyCondition)?.isTrue ?? false }
+
     /// Whether it is being deleted through the Eviction API, as by `kubectl drain`.
     package var isEvictedByAPI: Bool {
         isBeingDeleted && condition("DisruptionTarget")?.reason == "EvictionByEvictionAPI"

@@ -172,7 +172,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var acceptPresentImages = false
         package var startWithoutQuorum: Bool = true
         /// Images pulled at once; 1 pulls one after the other.
-        package var parallelPulls = 4
+        package var parallelPulls = 100
         /// A container's log is set aside at this size, and the oldest beyond the number go.
         package var logMegabytes = 10
         package var logFiles = 5

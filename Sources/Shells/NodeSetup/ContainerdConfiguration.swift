@@ -41,7 +41,8 @@ package struct ContainerdConfiguration: Sendable {
 
     private var main: String {
         let cri: String = #"plugins."io.containerd.grpc.v1.cri""#
-        // The NRI socket and the opt directory would be shared with the system's instance.
+        // The NRI socket and the opt directory would be shared with the system's instance. From
+        // version 2.1 on, all pulls share three downloads, so a slow one would delay the others.
         var text: String = """
             version = 2
             root = \(quoted(Self.root(of: node)))
@@ -49,6 +50,8 @@ package struct ContainerdConfiguration: Sendable {
             disabled_plugins = ["io.containerd.nri.v1.nri", "io.containerd.internal.v1.opt"]
             [grpc]
             address = "\(MachineConfiguration.ownContainerdSocket)"
+            [plugins."io.containerd.transfer.v1.local"]
+            max_concurrent_downloads = 300
             [\(cri)]
             restrict_oom_score_adj = true
             enable_cdi = true

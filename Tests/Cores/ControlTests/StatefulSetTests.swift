@@ -1,3 +1,4 @@
+import APISchema
 import Base
 import Control
 import JSON
@@ -338,5 +339,48 @@ import Testing
         }
         cluster.run(for: .milliseconds(100))
         #expect(Self.podsCreated(cluster).prefix(4) == ["web-0", "web-1", "web-2", "web-3"])
+    }
+
+    private static func setImage(_ image: JSON, _ cluster: inout ControlHarness) {
+        var template = cluster.api[key]?["spec"]?["template"] ?? [:]
+        template["spec"]?.updateEach("containers") { $0["image"] = image }
+        patch(["spec": ["template": template]], &cluster)
+    }
+
+    private static func breakPod(
+        _ name: String, neverReady: Bool, _ cluster: inout ControlHarness
+    ) {
+        let never: [JSON] = [["type": .string(Pod.neverReadyCondition), "status": "True"]]
+        let conditions = [["type": "Ready", "status": "False"]] + (neverReady ? never : [])
+        let pod = ObjectKey(.pods, namespace: "default", name: name)
+        let patch: JSON = ["status": ["conditions": .array(conditions)]]
+        cluster.user { $0.must(.patch(pod, patch, subresource: "status")) }
+        cluster.settle()
+    }
+
+    @Test(arguments: [true, false])
+    func `only a Pod that was never Ready gives way to a new template`(neverReady: Bool) {
+        var cluster = Self.running()
+        Self.breakPod("web-1", neverReady: neverReady, &cluster)
+        #expect(Self.podsDeleted(cluster) == [], "not while its template is the current one")
+        Self.setImage("2", &cluster)
+        #expect(Self.podsDeleted(cluster) == (neverReady ? ["web-1", "web-2", "web-0"] : []))
+    }
+
+    @Test(arguments: [["type": "OnDelete"], ["rollingUpdate": ["partition": 2]]] as [JSON])
+    func `a Pod that no update may reach stays, although it was never Ready`(strategy: JSON) {
+        var cluster = Self.running([("updateStrategy", strategy)])
+        Self.breakPod("web-1", neverReady: true, &cluster)
+        Self.setImage("2", &cluster)
+        #expect(Self.podsDeleted(cluster) == [])
+    }
+
+    @Test func `a Pod that fits nowhere gives way to a corrected template`() {
+        var cluster = Self.running()
+        for selector in [["no": "such"], .null] as [JSON] {
+            Self.patch(["spec": ["template": ["spec": ["nodeSelector": selector]]]], &cluster)
+        }
+        #expect(Self.podsDeleted(cluster) == ["web-2", "web-2"])
+        #expect(Self.status(cluster)["readyReplicas"] == 3)
     }
 }

@@ -277,7 +277,7 @@ import Wire
         #expect(codes[500] == 200 && codes.last == 403)
         let stored = server.core.store.snapshot.documents(.events)
         #expect(stored.map(\.bytes.count).reduce(0, +) < WorkerQuota.bytesMax + 50_000)
-        #expect(stored.contains { $0.object?["reason"] == "WorkerQuotaExceeded" })
+        #expect(stored.contains { $0.parseObject()?["reason"] == "WorkerQuotaExceeded" })
         requests = 0
         send(.hello(session: 1))
         send(.held(session: 1, []))
@@ -305,7 +305,8 @@ import Wire
     @Test(arguments: [true, false])
     mutating func `large Pods end at a quota, and ordinary statuses go on`(isMirror: Bool) throws {
         createNode()
-        let node = try #require(server.core.store.snapshot[ObjectKey(.nodes, name: "edge")]?.object)
+        let node = try #require(
+            server.core.store.snapshot[ObjectKey(.nodes, name: "edge")]?.parseObject())
         let owner: JSON = [
             "apiVersion": "v1", "kind": "Node", "name": "edge", "controller": true,
             "uid": .string(Node(node).uid),

@@ -109,4 +109,12 @@ import Testing
         world.restartDaemon()
         #expect(seconds(until: "stop web", in: world) == 1)
     }
+
+    @Test(arguments: [("default", 0), ("other", 1)])
+    func `a Pod does not wait when its whole namespace goes`(ending: String, wait: Int) {
+        let world = serving()
+        world.send(.endingNamespaces([ending]))
+        world.delete("web")
+        #expect(seconds(until: "stop web", in: world) == wait)
+    }
 }

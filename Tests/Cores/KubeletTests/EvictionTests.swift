@@ -327,6 +327,48 @@ import Testing
         #expect(world.pod("web")?.status["reason"] == "Evicted")
     }
 
+    @Test(arguments: [(60, "Running"), (10, "Running"), (9, "Failed")])
+    func `a large disk is short only of gigabytes`(free: Int64, phase: String) {
+        let world = World()
+        world.apply(pod("web"))
+        for path in [\MachineStatistics.nodeFileSystem, \MachineStatistics.imageFileSystem] {
+            world.runtime.statistics[keyPath: path].capacityBytes = 500 << 30
+            world.runtime.statistics[keyPath: path].availableBytes = free << 30
+        }
+        world.run(for: .minutes(1))
+        #expect(world.pod("web")?.phase == phase)
+    }
+
+    @Test func `a node takes Pods as soon as images are gone, however new they were`() {
+        let world = World()
+        world.apply(pod("web"))
+        world.run(for: .seconds(5))
+        world.runtime.images.insert("release-1")
+        fill(world, percentFree: 14)
+        for _ in 0..<20_000 where world.runtime.images.count > 1 {
+            world.run(for: .microseconds(500))
+        }
+        fill(world, percentFree: 29)
+        world.run(for: .seconds(2))
+        #expect(node(world)?.condition("DiskPressure")?.isTrue == false)
+        world.apply(pod("next"))
+        world.run(for: .seconds(1))
+        #expect(["web", "next"].allSatisfy { world.pod($0)?.phase == "Running" })
+    }
+
+    @Test func `after an eviction the disk's pressure lasts, since the Pod may return`() {
+        let world = World()
+        world.apply(pod("web"))
+        fill(world, percentFree: 5)
+        world.run(for: .minutes(1))
+        #expect(world.pod("web")?.phase == "Failed")
+        fill(world, percentFree: 50)
+        world.run(for: .minutes(4))
+        #expect(node(world)?.condition("DiskPressure")?.isTrue == true)
+        world.run(for: .minutes(2))
+        #expect(node(world)?.condition("DiskPressure")?.isTrue == false)
+    }
+
     @Test func idleImagesGoWhenTheirDiskIsNearlyFullTheOldestFirst() {
         let world = World()
         world.runtime.images = ["busybox", "a", "b", "c"]

@@ -36,4 +36,16 @@ import Testing
         #expect(most == limit)
         #expect(names.allSatisfy { world.pod($0)?.phase == "Running" })
     }
+
+    @Test func `slow pulls delay no other Pod`() {
+        let world = World()
+        for number in 0...20 {
+            world.runtime.pullLatency = number < 20 ? .minutes(10) : .milliseconds(100)
+            world.runtime.registry.insert("app-\(number):1")
+            let container: JSON = ["name": "main", "image": .string("app-\(number):1")]
+            world.apply(makePod("app-\(number)", spec: ["containers": [container]]))
+            world.run(for: .milliseconds(500))
+        }
+        #expect(world.pod("app-20")?.phase == "Running" && world.pod("app-0")?.phase == "Pending")
+    }
 }

@@ -115,7 +115,7 @@ import Testing
         #expect(probes(world).isEmpty)
         #expect(world.pod("web")?.isReady == false, "not before the initial delay")
         world.run(for: .seconds(1))
-        #expect(probes(world).count == 1)
+        #expect(probes(world).count == 5, "one regular and four extra")
         world.runtime.execExitCodes = [:]
         world.run(for: .seconds(5))
         #expect(world.pod("web")?.isReady == false, "one success is not enough")

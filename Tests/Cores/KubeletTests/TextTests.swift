@@ -357,6 +357,17 @@ import Testing
         world.put(.configMaps, "kube-root-ca.crt", ["ca.crt": "NEW"], kind: "ConfigMap")
         world.run(for: .milliseconds(200))
         #expect(world.tokenRequests == 5)
+        // Nor are those of an account that was recreated; its other changes do not matter.
+        let account = ObjectKey(.serviceAccounts, namespace: "default", name: "default")
+        let versions: [(metadata: JSON?, requests: Int)] = [
+            (["uid": "1"], 6), (["uid": "1", "labels": ["a": "b"]], 6), (.none, 6),
+            (["uid": "2"], 7),
+        ]
+        for (metadata, requests) in versions {
+            world.put(account, metadata.map { ["metadata": $0] })
+            world.run(for: .milliseconds(200))
+            #expect(world.tokenRequests == requests)
+        }
     }
 
     @Test func aTokenIsRenewedInTimeWhateverTheClockSaidWhenItCame() {

@@ -72,7 +72,7 @@ package final class TokenClaims: Sendable, Equatable {
         else { return false }
         var isDeleting: Bool = false
         for (key, uid) in content.bindings {
-            guard let metadata = snapshot[key]?.json["metadata"], metadata["uid"]?.string == uid
+            guard let metadata = snapshot[key]?.parse()["metadata"], metadata["uid"]?.string == uid
             else { return false }
             guard let text = metadata["deletionTimestamp"]?.string,
                 let deletion = WallTime(rfc3339: text)
@@ -86,7 +86,8 @@ package final class TokenClaims: Sendable, Equatable {
 
     /// A token without an end of its own is good as long as its Secret holds it.
     private func isKept(in document: Document?) -> Bool {
-        guard let secret = document?.json, secret["metadata"]?["deletionTimestamp"]?.string == nil,
+        guard let secret = document?.parse(),
+            secret["metadata"]?["deletionTimestamp"]?.string == nil,
             let token = secret["data"]?["token"]?.string.flatMap({ Base.Base64.decode($0) })
         else { return false }
         // The claims are the second of its three parts, in the alphabet of RFC 4648 §5.

@@ -107,11 +107,21 @@ struct StatefulPlan {
             return false
         }
         if state.isDeparting(pod) { return false }
+        if isOutdatedWithoutService(ordinal, pod) {
+            delete(pod, "its template is old, and it has never been Ready", &result)
+            return false
+        }
         if pod.nodeName == nil { createClaims(ordinal, &result) }
         identity(ordinal).restoreLabels(of: pod, &result)
         identity(ordinal).retainClaims(of: pod, isCondemned: false, in: state, &result)
         result.requeue(untilAvailable: pod, minReadySeconds, context)
         return isAvailable(pod)
+    }
+
+    /// Kubernetes waits for such a Pod for ever, also after the template that broke it is gone.
+    private func isOutdatedWithoutService(_ ordinal: Int, _ pod: PodRecord) -> Bool {
+        isRolling && ordinal - start >= partition && revision(of: pod) != update.key.name
+            && !pod.isReady && (pod.nodeName == nil || pod.parse().wasNeverReady)
     }
 
     private func create(_ ordinal: Int, _ result: inout Reconciliation) {

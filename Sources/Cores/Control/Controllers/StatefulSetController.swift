@@ -9,6 +9,7 @@ package import Objects
 /// 2. Unless `podManagementPolicy` is Parallel, Pods come in ascending and go in descending order,
 ///    and each waits until all before it are available.
 /// 3. A rolling update replaces one Pod after the other from the last one down to `partition`.
+///    One that has never been Ready does not hold it up.
 package enum StatefulSetController: Controller {
     static let component = "statefulset-controller"
 

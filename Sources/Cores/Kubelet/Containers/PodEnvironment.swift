@@ -29,6 +29,9 @@ struct PodSources {
     }
 
     /// Whether all that was asked for has been answered.
+    /// Those that are being deleted.
+    var endingNamespaces: Set<String> = []
+
     func knows(_ needs: PodNeeds) -> Bool {
         needs.documents.allSatisfy { documents[$0] != nil }
             && needs.serviceNamespaces.allSatisfy { services[$0] != nil }

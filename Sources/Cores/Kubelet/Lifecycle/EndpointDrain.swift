@@ -52,7 +52,10 @@ extension PodLifecycle {
     /// not know the Services yet.
     func mayBeEndpoint(_ turn: PodTurn) -> Bool {
         let labels: [String: String] = pod.metadata.labels
-        guard stage == .active, !labels.isEmpty else { return false }
+        // In a namespace that is being deleted, no other Pod could take the clients.
+        guard stage == .active, !labels.isEmpty,
+            !turn.sources.endingNamespaces.contains(pod.namespace)
+        else { return false }
         let isReady: Bool = pod.isReady
         guard let services = turn.sources.services[pod.namespace] else { return isReady }
         return services.values.contains {

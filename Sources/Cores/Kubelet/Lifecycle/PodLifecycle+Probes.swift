@@ -72,10 +72,7 @@ extension PodLifecycle {
                 request = try handlerRequest(
                     probe.action, container, id: id, timeout: probe.timeout)
             } catch {
-                containers[index].probes[position].noteUnknown(turn.instant)
-                containers[index].probeCounts[probe.kind, default: ProbeCounts()]
-                    .note(.errored(error.message))
-                warnOfProbe(probe.kind, .errored(error.message), container, &turn)
+                note(.errored(error.message), of: position, in: index, &turn)
                 continue
             }
             send(.probe(container.name, id: id, probe.kind), request, &turn)
@@ -96,8 +93,25 @@ extension PodLifecycle {
         if case .failure = outcome, kind != .readiness, !turn.isRuntimeReady {
             outcome = .errored(RuntimeError.stalled.message)
         }
+        note(outcome, of: position, in: index, &turn)
+    }
+
+    private mutating func note(
+        _ outcome: ProbeOutcome, of position: Int, in index: Int, _ turn: inout PodTurn
+    ) {
+        let probe: ProbeWorker = containers[index].probes[position]
+        let (kind, action): (ProbeKind, JSON) = (probe.kind, probe.action)
+        guard !probe.isExtra || outcome.isSuccess else {
+            return containers[index].probes[position].noteUnknown(turn.instant)
+        }
         containers[index].probeCounts[kind, default: ProbeCounts()].note(outcome)
         warnOfProbe(kind, outcome, containers[index], &turn)
+        if kind == .startup, outcome.isSuccess {
+            let regular: Instant = probe.isExtra ? probe.regularAt : turn.instant
+            for other in containers[index].probes.indices {
+                containers[index].probes[other].noteStarted(turn.instant, regular: regular)
+            }
+        }
         let hasFailed: Bool
         switch outcome {
         case .errored:

@@ -58,6 +58,7 @@ struct PodLifecycle: Sendable {
     /// No container is stopped before this, so that all nodes can drop the Pod's endpoints.
     var drainedAt: Instant = .zero
     var endpointDrain: EndpointDrain = EndpointDrain()
+    var firstReadiness: FirstReadiness
     var needs: PodNeeds
     var sandbox = SandboxTrack()
     var lastAddresses: [String] = []
@@ -98,6 +99,7 @@ struct PodLifecycle: Sendable {
         self.pod = pod
         self.isInAPI = isInAPI
         self.isStatic = isStatic
+        firstReadiness = FirstReadiness(pod)
         needs = PodNeeds(pod)
         cgroup = configuration.cgroup(ofPod: pod.uid, PodResources.qualityOfService(pod))
         hostAddress = configuration.hostAddress

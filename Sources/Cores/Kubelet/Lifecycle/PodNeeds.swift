@@ -40,6 +40,11 @@ struct PodNeeds: Sendable, Equatable {
             }
         }
         tokens = tokens.filter { asked.insert($0).inserted }
+        // Tokens are bound to the account's UID, and end with it.
+        for token in tokens {
+            keys.insert(
+                ObjectKey(.serviceAccounts, namespace: token.namespace, name: token.serviceAccount))
+        }
         documents = keys.sorted()
     }
 

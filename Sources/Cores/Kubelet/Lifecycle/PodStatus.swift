@@ -32,7 +32,7 @@ extension PodLifecycle {
         let allocated = grantedPod.totalRequests
         if !allocated.isEmpty { status["allocatedResources"] = allocated.json }
         status["resources"] = PodResources.inForce(in: runningPod)
-        status["conditions"] = .array(conditions(phase, turn.wall))
+        status["conditions"] = .array(conditions(phase, turn.wall, turn.instant))
         addContainers(to: &status, turn)
         return status
     }
@@ -69,7 +69,7 @@ extension PodLifecycle {
 
     // MARK: Conditions
 
-    private mutating func conditions(_ phase: String, _ wall: WallTime) -> [JSON] {
+    private mutating func conditions(_ phase: String, _ wall: WallTime, _ now: Instant) -> [JSON] {
         let hasSandbox = sandbox.phase == .ready
         let ready = readiness(phase)
         let gate = ready.isReady ? missingGate() : nil
@@ -82,6 +82,9 @@ extension PodLifecycle {
             condition("PodScheduled", true, (nil, nil), wall),
         ]
         if phase == "Succeeded" { result[1]["reason"] = "PodCompleted" }
+        if firstReadiness.follow(isReady: ready.isReady && gate == nil, containers, at: now) {
+            result.append(condition(Pod.neverReadyCondition, true, (nil, nil), wall))
+        }
         if hasRuleForAll { result.append(restartOfAll(phase, wall)) }
         for resize in resizeConditions {
             var condition = condition(resize.type, true, (nil, nil), wall)

@@ -17,12 +17,21 @@ enum ProbeKind: String, Hashable, Sendable {
 }
 
 /// One probe of one running instance (`v1.Probe`), with Kubernetes' defaults.
+///
+/// Until a startup or readiness probe first succeeds, extra probes run between the regular ones.
+/// Their failures count for nothing, and they move no regular probe forward.
 struct ProbeWorker: Sendable, Equatable {
     let kind: ProbeKind
     let action: JSON
     /// Nil while a probe is under way.
     private(set) var nextAt: Instant?
+    /// When the next regular probe is due. The period counts from one beginning to the next.
+    private(set) var regularAt: Instant
+    /// Whether the probe that has begun last is an extra one.
+    private(set) var isExtra: Bool = false
     private var begunAt: Instant
+    /// Since when the first success is awaited; nil after it.
+    private var awaitedSince: Instant?
     /// Readiness and startup begin as failures, liveness as a success.
     private(set) var isSuccessful: Bool
     private var successes = 0
@@ -33,7 +42,9 @@ struct ProbeWorker: Sendable, Equatable {
         self.action = action
         isSuccessful = kind == .liveness
         begunAt = startedAt
-        nextAt = startedAt + Self.seconds(action["initialDelaySeconds"], default: 0)
+        regularAt = startedAt + Self.seconds(action["initialDelaySeconds"], default: 0)
+        nextAt = regularAt
+        awaitedSince = isSuccessful ? nil : regularAt
     }
 
     var timeout: Span { Self.seconds(action["timeoutSeconds"], default: 1) }
@@ -47,16 +58,36 @@ struct ProbeWorker: Sendable, Equatable {
     mutating func noteBegun(_ now: Instant) {
         begunAt = now
         nextAt = nil
+        isExtra = now < regularAt
+        if !isExtra { regularAt = now + period }
     }
 
-    /// The period counts from one beginning to the next, however long a probe takes.
-    private mutating func planNext(_ now: Instant) { nextAt = max(now, begunAt + period) }
+    /// The pause before an extra probe is a share of the time waited so far. An `exec` probe starts
+    /// processes, so it gets a larger one.
+    private mutating func planNext(_ now: Instant) {
+        let (least, divisor): (Span, Int64) =
+            action["exec"] == nil ? (.milliseconds(25), 10) : (.milliseconds(200), 3)
+        let extra: Instant? = awaitedSince.map { now + max(least, (now - $0) / divisor) }
+        nextAt = max(now, min(regularAt, extra ?? regularAt))
+    }
+
+    /// The startup probe has passed, and as a regular one would have by `regular`. Liveness waits
+    /// until then, so that it restarts no container sooner for the extra probes.
+    mutating func noteStarted(_ now: Instant, regular: Instant) {
+        awaitedSince = awaitedSince.map { max($0, now) }
+        guard kind == .liveness else { return }
+        regularAt = max(regularAt, regular)
+        nextAt = regularAt
+    }
 
     /// An earlier daemon has said that the probe passed.
-    mutating func noteReported() { isSuccessful = true }
+    mutating func noteReported() { (isSuccessful, awaitedSince) = (true, nil) }
 
     /// True when the probe has now failed as often as its threshold says.
     mutating func note(success: Bool, now: Instant) -> Bool {
+        if success { awaitedSince = nil }
+        // Further successes come a period apart.
+        if success, isExtra, successThreshold > 1 { regularAt = begunAt + period }
         planNext(now)
         if success {
             successes += 1
@@ -71,7 +102,7 @@ struct ProbeWorker: Sendable, Equatable {
         return true
     }
 
-    /// The probe could not be made: it counts neither way (`probe.Unknown`).
+    /// It counts neither way: it could not be made (`probe.Unknown`), or it was extra and failed.
     mutating func noteUnknown(_ now: Instant) { planNext(now) }
 
     private static func seconds(_ json: JSON?, default value: Int64) -> Span {
@@ -114,6 +145,13 @@ enum ProbeOutcome: Sendable, Equatable {
     case failure(String)
     /// The probe itself went wrong, so nothing follows from it. Kubernetes has two words for that.
     case errored(String, as: String = "unknown")
+
+    var isSuccess: Bool {
+        switch self {
+        case .success, .warning: true
+        case .failure, .errored: false
+        }
+    }
 
     init(
         _ result: Result<RuntimeResponse, RuntimeError>, _ action: JSON, _ kind: ProbeKind

@@ -72,6 +72,7 @@ extension JSON {
     private static let ownConditions = [
         "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled",
         "AllContainersRestarting", "PodResizePending", "PodResizeInProgress",
+        Pod.neverReadyCondition,
     ]
 
     /// A patch that makes the API's status the desired one and leaves other writers' conditions

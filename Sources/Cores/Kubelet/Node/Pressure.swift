@@ -62,7 +62,7 @@ struct Shortage: Sendable, Equatable {
         for (system, percent) in systems {
             check(
                 .disk, .storage, system.availableBytes,
-                below: share(percent, of: system.capacityBytes))
+                below: share(percent, of: min(system.capacityBytes, limits.evictionDiskBytesMax)))
             check(
                 .disk, .inodes, system.inodesFree,
                 below: share(limits.evictionInodesPercent, of: system.inodes))

@@ -14,6 +14,7 @@ struct ObservedDocuments: Sendable {
     var serviceNamespaces: Set<String> = []
     /// The first list of Pods was handed over, so that orphans can be told from Pods.
     var hasStarted = false
+    var endingNamespaces: Set<String> = []
     /// By node.
     var architectures: [String: String] = [:]
 }
@@ -56,6 +57,8 @@ extension NodeCore {
         let name = configuration.name.text
         observed.hasStarted = true
         stepKubelet(.settings(ClusterSettings(object(ClusterSettings.key) ?? [:])), at: now)
+        observed.endingNamespaces = []
+        stepKubelet(.endingNamespaces([]), at: now)
         var pods = boundPods.map { ($0, $1 as JSON?) }
         let present = Set(pods.map(\.0))
         for key in kubelet.podKeys where !present.contains(key) { pods.append((key, nil)) }
@@ -99,6 +102,7 @@ extension NodeCore {
                 guard observed.architectures[key.name] != architecture else { break }
                 observed.architectures[key.name] = architecture
                 stepKubelet(.architectures(Set(observed.architectures.values)), at: now)
+            case .namespaces: noteNamespace(key.name, json, at: now)
             case .services:
                 if observed.serviceNamespaces.contains(key.namespace) {
                     stepKubelet(.serviceChanged(key, json), at: now)
@@ -110,6 +114,13 @@ extension NodeCore {
         if !volumes.isEmpty { stepKubelet(.volumesChanged(volumes), at: now) }
         if !pods.isEmpty { stepKubelet(.podsChanged(pods), at: now) }
         if !documents.isEmpty { stepKubelet(.documentsChanged(documents), at: now) }
+    }
+
+    private mutating func noteNamespace(_ name: String, _ json: JSON?, at now: Instant) {
+        let isEnding: Bool = ObjectMeta(json?["metadata"] ?? [:]).deletionTimestamp != nil
+        guard isEnding != observed.endingNamespaces.contains(name) else { return }
+        observed.endingNamespaces.formSymmetricDifference([name])
+        stepKubelet(.endingNamespaces(observed.endingNamespaces), at: now)
     }
 
     mutating func observe(
@@ -126,7 +137,7 @@ extension NodeCore {
     }
 
     func object(_ key: ObjectKey) -> JSON? {
-        sharedPart(key, localSnapshot[key]?.object)
+        sharedPart(key, localSnapshot[key]?.parseObject())
     }
 
     private mutating func tellServices(of namespaces: [String], at now: Instant) {
@@ -143,7 +154,7 @@ extension NodeCore {
         var pods: [(ObjectKey, JSON)] = []
         localSnapshot.forEach(in: .resource(group: "", resource: "pods")) { key, document in
             if ownMention.isFound(in: document.bytes), let key = objectKey(key),
-                let json = document.object, Pod(json).nodeName == configuration.name.text
+                let json = document.parseObject(), Pod(json).nodeName == configuration.name.text
             {
                 pods.append((key, json))
             }

@@ -112,8 +112,10 @@ struct SharedView: Sendable {
             service[path: ["metadata", "annotations"]] = json["metadata"]?["annotations"]
             return service
         case "networkpolicies": return Self.parts(name + [["spec"]], of: json)
-        case "namespaces" where hasPolicies:
-            return Self.parts(name + [["metadata", "labels"]], of: json)
+        case "namespaces":
+            let end: [String] = ["metadata", "deletionTimestamp"]
+            if hasPolicies { return Self.parts(name + [["metadata", "labels"], end], of: json) }
+            return json[path: end].map { _ in Self.parts(name + [end], of: json) }
         case "pods" where hasPolicies: return Self.place(of: Pod(json), name)
         case "configmaps":
             let fields: [ClusterSettings.Field] = [
