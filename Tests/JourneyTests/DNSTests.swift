@@ -113,6 +113,57 @@ extension JourneyTests {
             }
         }
 
+        @Test func `musl resolves past a search domain that gives empty responses`() async throws {
+            let program = """
+                #include <netdb.h>
+                int main(int count, char **words) {
+                    struct addrinfo *found;
+                    return getaddrinfo(words[1], 0, 0, &found) != 0;
+                }
+                """
+            var compiler = Command(arguments: [
+                "musl-gcc", "-static", "-xc", "-", "-o",
+                "\(cluster.state)/machines/\(node)/disk/var/lib/resolve",
+            ])
+            compiler.input = program
+            try #require(try await compiler.run().succeeded)
+            try await shell("cp /etc/resolv.conf /run/resolv; echo search corp >>/etc/resolv.conf")
+            let records =
+                "--local=/corp/lan/ --txt-record=b.lan.corp,x --host-record=nas.corp,192.0.2.9"
+            try await withResolver(
+                "dnsmasq --bind-interfaces --listen-address=\(address) \(records)"
+            ) {
+                try await withSettings("{upstream: [\(address)], forwardFor: []}") {
+                    try await cluster.apply(
+                        """
+                        apiVersion: v1
+                        kind: Pod
+                        metadata: {name: musl}
+                        spec:
+                          nodeName: \(node)
+                          restartPolicy: Never
+                          volumes: [{name: resolve, hostPath: {path: /var/lib/resolve}}]
+                          containers:
+                          - name: main
+                            image: busybox
+                            volumeMounts: [{name: resolve, mountPath: /resolve}]
+                            command:
+                            - sh
+                            - -c
+                            - |
+                              grep -o corp /etc/resolv.conf
+                              for name in b.lan nas; do /resolve $name; echo $?; done
+                        """)
+                    try await eventually("the Pod has ended") {
+                        try await cluster.pod("musl").status.phase == "Succeeded"
+                    }
+                    try await shell("cat /run/resolv >/etc/resolv.conf")
+                    #expect(try await cluster.kubectl("logs", "musl").lines == ["corp", "0", "0"])
+                    try await cluster.change("delete", "pod", "musl")
+                }
+            }
+        }
+
         @Test func `on another port, only Pods and nodes are served`() async throws {
             _ = try await cluster.deployProbes()
             try await withResolver {

@@ -15,6 +15,7 @@ package final class DNSServer: Sendable {
         package var clients: ForwardingClients
         /// Gives the servers that know all other names, which may change.
         package var servers: @Sendable () -> [String]
+        package var searchDomains: @Sendable () -> [String] = { [] }
         package var stubDomains = StubDomains([:])
         package var cacheBytesMax = 0
         /// Of all upstream servers.
@@ -37,6 +38,7 @@ package final class DNSServer: Sendable {
         var clientsVersion: UInt64 = 0
         var listeners: [any Channel] = []
         var connections = 0
+        var searchDomains: SearchDomains = SearchDomains()
         /// Resume the queries that wait for the zone to be complete.
         var held: [@Sendable () -> Void] = []
     }
@@ -44,6 +46,7 @@ package final class DNSServer: Sendable {
     private let eventLoop: any EventLoop
     private let zone: NIOLockedValueBox<DNSZone>
     private let forwarder: DNSForwarder
+    private let readSearchDomains: @Sendable () -> [String]
     private let state: NIOLockedValueBox<State>
     private let counts = NIOLockedValueBox(DNSStatistics())
 
@@ -62,6 +65,7 @@ package final class DNSServer: Sendable {
         self.eventLoop = eventLoop
         self.zone = zone
         forwarder = DNSForwarder(eventLoop: eventLoop, settings: forwarding, statistics: counts)
+        readSearchDomains = forwarding.searchDomains
         state = NIOLockedValueBox(State(clients: forwarding.clients))
     }
 
@@ -208,14 +212,32 @@ package final class DNSServer: Sendable {
             if let local = zone.resolve(query.question, client: client, after: response) {
                 return respond(local, nil, to: query, limit: limit, reply)
             }
-            let failure = DNSAnswer(code: .serverFailure, isAuthoritative: false)
-            reply(response ?? DNSCodec.encode(failure, to: query, bytesMax: limit), origin)
+            relay(response, origin, to: query, limit: limit, reply)
         }
         if let hit = forwarder.cached(query, bytesMax: limit) {
             origin.aging = hit.aging
             return conclude(hit.response, origin)
         }
         forwarder.forward(query, overStream: overStream, bytesMax: limit) { conclude($0, nil) }
+    }
+
+    /// Passes on an upstream server's response, unless it would end a search too early.
+    private func relay(
+        _ response: [UInt8]?, _ origin: DNSPacketCache.Origin?, to query: DNSQuery, limit: Int,
+        _ reply: @escaping Reply
+    ) {
+        @Sendable func bare(_ code: DNSResponseCode) -> [UInt8] {
+            DNSCodec.encode(
+                DNSAnswer(code: code, isAuthoritative: false), to: query, bytesMax: limit)
+        }
+        let check: SearchDomains.Check? = state.withLockedValue {
+            $0.searchDomains.check(query, after: response, at: .now, read: readSearchDomains)
+        }
+        guard let check else { return reply(response ?? bare(.serverFailure), origin) }
+        forwarder.forwardWhole(check.question) { second in
+            let isAbsent: Bool = check.confirmsAbsence(second)
+            reply(isAbsent ? bare(.nameError) : response ?? bare(.serverFailure), nil)
+        }
     }
 
     /// Whether to serve this client; counts the queries of others.

@@ -116,6 +116,7 @@ package final class NodeDNS: Sendable {
                 ? DNSConfiguration.machine(files: ["/etc/resolv.conf"]).servers : dns.upstream
             return servers.filter { $0 != itself }
         }
+        forwarding.searchDomains = { DNSConfiguration.machine().searches }
         forwarding.stubDomains = StubDomains(dns.stubDomains)
         forwarding.cacheBytesMax = dns.cacheMegabytes << 20
         forwarding.redirectedAddress = isRedirected ? configuration.address : nil
