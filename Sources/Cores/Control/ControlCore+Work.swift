@@ -217,6 +217,7 @@ extension ControllerName {
         case .quota: QuotaController.self
         case .namespace: NamespaceController.self
         case .garbage: GarbageController.self
+        case .stuckDeletions: StuckDeletionController.self
         case .definitions: DefinitionController.self
         case .apiServices: APIServiceController.self
         case .eventExpiry: EventExpiryController.self

@@ -99,7 +99,7 @@ extension WorkItem {
         case .roleAggregation: .account(.roleAggregation)
         case .quota: .account(.resourceQuota)
         case .namespace: .account(.namespace)
-        case .garbage: .account(.garbageCollector)
+        case .garbage, .stuckDeletions: .account(.garbageCollector)
         }
     }
 }

@@ -47,6 +47,7 @@ package enum ControllerName: Int, CaseIterable, Comparable, Hashable, Sendable {
     case quota
     case namespace
     case garbage
+    case stuckDeletions
     case definitions
     case apiServices
     case eventExpiry
