@@ -89,7 +89,14 @@ extension JourneyTests {
         private func restore() async throws {
             let before = try await cluster.fingerprint(of: "files")
             try await cluster.onHost("kubectl exec files-0 -- sh -c 'rm /data/random; >/data/new'")
-            try await run("podmesh backup restore --pvc files --yes", failingWith: "files-0 uses")
+            let id = "$(podmesh backup list --pvc default/files | awk 'NR == 2 {print $4}')"
+            for name in ["--pvc files", "--pvc default/files", "default/files", id, "--at \(id)"] {
+                try await run("podmesh backup restore \(name) --yes", failingWith: "files-0 uses")
+            }
+            try await run("podmesh backup restore 0123abcd", failingWith: "no backup has the ID")
+            try await run("podmesh backup restore \(id) --pvc other", failingWith: "default/files")
+            try await run(
+                "podmesh backup restore \(id) --as copy --class none", failingWith: "is missing")
             try await cluster.followBackupGuide(
                 "--as", ["data": "files", "--at 2026-03-01": "--yes --at 2999-01-01"])
             #expect(try await cluster.fingerprint(of: "files-copy") == before)

@@ -209,6 +209,15 @@ extension JourneyTests {
             try await cluster.waitUntilAllReady()
             #expect(try await cluster.holder(of: address) != successor)
             try await fetchIngress(at: address)
+
+            let node = try await cluster.kubectl(
+                "--namespace=kube-system", "get", "pods",
+                "--selector=app.kubernetes.io/name=traefik",
+                "--output=jsonpath={.items[0].spec.nodeName}"
+            ).trimmed
+            try await cluster.removePods()
+            try await cluster.change("drain", node, "--ignore-daemonsets")
+            try await cluster.change("uncordon", node)
         }
 
         @Test func `the pool honours requests and the Local policy, also without a quorum`()

@@ -103,8 +103,6 @@ extension Traefik {
             ],
             "containers": [container(surroundings, apiPort)],
             "tolerations": .array(tolerations.map(\.json)),
-            // The Middleware `buffering` keeps large bodies there.
-            "volumes": [["name": "tmp", "emptyDir": [:]]],
         ]
         // Every cluster starts with both replicas on its first node. This change of the template
         // moves one when the second server joins, which a mere preference would never do.
@@ -156,11 +154,11 @@ extension Traefik {
                 "httpGet": ping, "initialDelaySeconds": 10, "failureThreshold": 6,
                 "timeoutSeconds": 5,
             ],
-            "volumeMounts": [["name": "tmp", "mountPath": "/tmp"]],
             "resources": ["requests": ["cpu": "50m", "memory": "64Mi"]],
+            // The Middleware `buffering` writes to the image's /tmp. With an emptyDir there,
+            // `kubectl drain` would refuse the node.
             "securityContext": [
-                "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true,
-                "capabilities": ["drop": ["ALL"]],
+                "allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]],
             ],
         ]
     }

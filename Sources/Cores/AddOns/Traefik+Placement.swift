@@ -14,13 +14,13 @@ extension Traefik {
     /// DaemonSet creates no Pod for a node that would reject it.
     package static func placementProblem(in snapshot: Snapshot) -> (message: String, fix: String)? {
         let settings: ClusterSettings = ClusterSettings(
-            snapshot[ClusterSettings.key.stored]?.json ?? [:])
+            snapshot[ClusterSettings.key.stored]?.parse() ?? [:])
         guard settings.isTraefikEnabled else { return nil }
         let isDaemonSet: Bool = TraefikOptions(settings).runsOnEveryNode
         var last: (cause: String, fix: String)?
         snapshot.forEach(in: .every(.nodes)) { key, document in
             guard isServer(key.name, in: snapshot) else { return true }
-            last = obstacle(on: Node(document.json), isDaemonSet: isDaemonSet)
+            last = obstacle(on: Node(document.parse()), isDaemonSet: isDaemonSet)
             return last != nil
         }
         return last.map {
@@ -33,7 +33,8 @@ extension Traefik {
 
     /// The node's record is cheaper to parse than its Node, and there before it.
     static func isServer(_ name: String, in snapshot: Snapshot) -> Bool {
-        snapshot[Key(group: "podmesh.io", resource: "machines", name: name)]?.json["worker"] == nil
+        snapshot[Key(group: "podmesh.io", resource: "machines", name: name)]?.parse()["worker"]
+            == nil
     }
 
     private static func obstacle(on node: Node, isDaemonSet: Bool) -> (cause: String, fix: String)?

@@ -72,7 +72,7 @@ package struct Traefik: Sendable {
 
     mutating func adapt(to snapshot: Snapshot, _ settings: ClusterSettings) {
         let others: [JSON] = snapshot.list(.every(.ingressClasses))
-            .filter { $0.key.name != Self.name }.map(\.document.json)
+            .filter { $0.key.name != Self.name }.map { $0.document.parse() }
         var servers: Int = 0
         snapshot.forEach(in: .every(.nodes)) { key, _ in
             if Self.isServer(key.name, in: snapshot) { servers += 1 }

@@ -30,11 +30,11 @@ package struct BackupReader: Sendable {
 
     private mutating func readObjects(_ snapshot: Snapshot) {
         view.objects.settings = ResticSettings(
-            ClusterSettings(snapshot[ClusterSettings.key]?.object ?? [:]))
+            ClusterSettings(snapshot[ClusterSettings.key]?.parseObject() ?? [:]))
         guard view.objects.settings != nil else { return }
         let ledger: Document? = snapshot[BackupLedger.key]
         if exchange(&ledgerVersion, with: ledger?.modRevision) != ledgerVersion {
-            view.objects.ledger = ledger?.object.map(BackupLedger.init)
+            view.objects.ledger = ledger?.parseObject().map(BackupLedger.init)
         }
         let resources: [Resource] = [.nodes, .persistentVolumeClaims, .persistentVolumes]
         let newest: [Revision] = resources.flatMap(snapshot.documents).map(\.modRevision)

@@ -95,7 +95,11 @@ package struct StorageAdministration: Sendable {
         if progress()?.isFailure != false || files.goal == nil { unlink(StorageAgent.progressFile) }
         var deadline: Instant = .now + .minutes(2)
         var said: Set<String> = []
+        let start: Instant = .now
         while (try? await isDone()) != true {
+            if said.isEmpty, Instant.now - start > .seconds(5), said.insert(outcome).inserted {
+                say("Waiting until \(outcome).")
+            }
             if let progress = progress() {
                 guard !progress.isFailure else {
                     throw StorageError(

@@ -60,6 +60,30 @@ package struct StorageAPI: Sendable {
     }
 }
 
+extension StorageAPI {
+    /// Why the PVC last got no volume, which only an Event says.
+    package func provisioningFailure(_ claim: VolumeClaim) async -> String? {
+        let events: [ClaimEvent]? = try? await list(in: claim.namespace)
+        return events?.filter { $0.isFailedProvisioning(of: claim) }.max { $0.time < $1.time }?
+            .message
+    }
+}
+
+private struct ClaimEvent: KubernetesObject {
+    static var resource: Resource { .events }
+    var json: JSON
+
+    init(_ json: JSON) { self.json = json }
+
+    var message: String { json["message"]?.string ?? "" }
+    var time: String { json["lastTimestamp"]?.string ?? "" }
+
+    func isFailedProvisioning(of claim: VolumeClaim) -> Bool {
+        json["reason"] == "ProvisioningFailed"
+            && json["involvedObject"]?["uid"]?.string == claim.uid
+    }
+}
+
 extension StorageError {
     package init(_ error: any Error) { self = error as? StorageError ?? StorageError("\(error)") }
 }

@@ -28,7 +28,7 @@ struct BackupCommand: AsyncParsableCommand {
     }
 
     struct Claim: ParsableArguments {
-        @Option(help: "The name of a PVC.")
+        @Option(help: "A PVC, as NAME or NAMESPACE/NAME.")
         var pvc: String?
 
         @Option(
@@ -39,15 +39,9 @@ struct BackupCommand: AsyncParsableCommand {
 
         var namespace: String { givenNamespace ?? "default" }
 
-        var key: ObjectKey? {
-            pvc.map { ObjectKey(.persistentVolumeClaims, namespace: namespace, name: $0) }
-        }
+        var key: ObjectKey? { pvc.flatMap { PrintedName.claim($0, in: givenNamespace) } }
 
-        func validate() throws {
-            guard [pvc ?? "a", namespace].allSatisfy({ DNSName.isSubdomain($0) }) else {
-                throw ValidationError("invalid PVC name or namespace; see \"kubectl get pvc -A\"")
-            }
-        }
+        func validate() throws { _ = try ObjectKey.claim(pvc ?? "a", in: givenNamespace) }
     }
 
     /// For a machine without a cluster.
@@ -94,7 +88,7 @@ struct BackupCommand: AsyncParsableCommand {
         var output: OutputForm = .table
 
         func run() async throws {
-            let title: String? = claim.pvc.map { "\(claim.namespace)/\($0)" }
+            let title: String? = claim.key.map { "\($0.namespace)/\($0.name)" }
             if let restic = try source.restic() {
                 let backups: [StoredBackup] = try await restic.listPatiently { remark("\($0)\n") }
                 return print(BackupTable.text(backups, nil, of: title, as: output))
@@ -177,136 +171,6 @@ struct BackupCommand: AsyncParsableCommand {
         func run() async throws { try await machine.administration().allow(what) }
     }
 
-    struct Restore: AsyncParsableCommand {
-        static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Restore a PVC, a deleted namespace, or the whole cluster on a new machine.",
-            discussion:
-                "--namespace without --pvc restores the namespace. The command says what it will "
-                + "create or overwrite, and asks. If it is interrupted, repeat it."
-        )
-
-        @OptionGroup var machine: Machine
-        @OptionGroup var claim: Claim
-
-        @Option(name: .customLong("as"), help: "With --pvc: restore into a PVC of this name.")
-        var copyName: String?
-
-        @Flag(help: "With --pvc: restore the sound files of a damaged backup, and list the others.")
-        var partial: Bool = false
-
-        @Option(
-            help: ArgumentHelp(
-                "Use the newest backup until this time, such as 2026-03-01T12:00:00Z, or until the "
-                    + "end of this day in UTC.", valueName: "time"))
-        var at: String?
-
-        @Flag(help: "Make this machine the first node of the cluster in --repository.")
-        var cluster: Bool = false
-
-        @Option(
-            parsing: .upToNextOption,
-            help: ArgumentHelp(
-                "With --namespace: restore only these objects, separated by spaces. Grants, such "
-                    + "as RoleBindings, return to a namespace that exists only if they are named.",
-                valueName: "kind/name"))
-        var only: [String] = []
-
-        @Flag(help: "With --cluster: never write to the repository, and reach nothing outside.")
-        var rehearse: Bool = false
-
-        @Option(
-            parsing: .upToNextOption,
-            help: ArgumentHelp(
-                "With --rehearse: let it use \(Rehearsal.Allowance.forms).", valueName: "what"),
-            transform: Rehearsal.Allowance.parse)
-        var allow: [Rehearsal.Allowance] = []
-
-        @Flag(help: "With --cluster: a node that has written backups from two addresses has moved.")
-        var acceptNewAddress: Bool = false
-
-        @OptionGroup var source: Repository
-
-        @Option(help: "Whose backups to use, if \"podmesh backup list\" shows several series.")
-        var series: String?
-
-        @Option(help: "With --cluster: the node's name. (default: the host name)")
-        var name: String?
-
-        @Option(
-            help: "With --cluster: the node's IPv4 address. (default: that of the default route)")
-        var address: String?
-
-        @Flag(help: "Do not ask for confirmation.")
-        var yes: Bool = false
-
-        private var limit: WallTime? {
-            at.flatMap { WallTime(rfc3339: $0) ?? WallTime(rfc3339: "\($0)T23:59:59Z") }
-        }
-
-        func validate() throws {
-            let ofCluster: [String?] = [source.repository, name, address]
-            guard
-                cluster
-                    ? claim.pvc == nil && source.repository != nil
-                    : claim.pvc ?? claim.givenNamespace != nil
-                        && ofCluster.allSatisfy({ $0 == nil })
-            else {
-                throw ValidationError(
-                    "give --pvc, --namespace, or --cluster with --repository and --credentials")
-            }
-            guard claim.pvc != nil || (copyName == nil && !partial) else {
-                throw ValidationError("--as and --partial need --pvc")
-            }
-            guard cluster || !rehearse else { throw ValidationError("--rehearse needs --cluster") }
-            guard rehearse || allow.isEmpty else {
-                throw ValidationError("--allow needs --rehearse")
-            }
-            guard only.isEmpty || (claim.pvc == nil && !cluster) else {
-                throw ValidationError("--only needs --namespace, without --pvc or --cluster")
-            }
-            guard only.allSatisfy({ $0.splitBytes(separator: "/").count == 2 }) else {
-                throw ValidationError("--only takes objects as KIND/NAME, such as secret/db")
-            }
-            guard cluster || !acceptNewAddress else {
-                throw ValidationError("--accept-new-address needs --cluster")
-            }
-            guard at == nil || limit != nil else {
-                throw ValidationError("--at must be like 2026-03-01T12:00:00Z or 2026-03-01")
-            }
-            guard DNSName.isSubdomain(copyName ?? "a") else {
-                throw ValidationError("--as must be a valid name for a PVC")
-            }
-        }
-
-        func run() async throws {
-            func ask() throws { if !yes { try confirm() } }
-            var choice: BackupChoice = BackupChoice(series: series, until: limit)
-            choice.acceptsNewAddress = acceptNewAddress
-            if let key = claim.key {
-                return try await machine.administration()
-                    .restore(key, as: copyName, choice, isPartial: partial, confirm: ask)
-            }
-            guard cluster else {
-                var restore: NamespaceRestore = NamespaceRestore(
-                    claim.namespace, only: only, try machine.administration())
-                return try await restore.run(choice, confirm: ask)
-            }
-            try requireRoot()
-            guard let restic = try source.restic() else { return }
-            let say: @Sendable (String) -> Void = { remark("\($0)\n") }
-            let rehearsal: Rehearsal? = rehearse ? Rehearsal(allowing: allow) : nil
-            let join: String = try await NodeUp(
-                defaults: NodeDefaults(name: name, address: address), token: nil, say: say
-            )
-            .restore(
-                ClusterRestore(from: restic, choice, rehearsal: rehearsal, say: say), confirm: ask)
-            remark(
-                "Pods wait until their PVCs are restored; \"podmesh doctor\" says what each needs. "
-                    + "To add other servers, run this on them:\n\n")
-            printRejoin(join)
-        }
-    }
-
     struct Forget: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Delete the backups of a deleted PVC, or those of an earlier cluster.")
@@ -335,7 +199,7 @@ struct BackupCommand: AsyncParsableCommand {
 }
 
 extension Rehearsal.Allowance {
-    fileprivate static func parse(_ text: String) throws -> Self {
+    static func parse(_ text: String) throws -> Self {
         guard let allowance = Self(text) else { throw ValidationError("give \(forms)") }
         return allowance
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterAdmin
+import Objects
 
 struct FailoverCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -8,7 +9,7 @@ struct FailoverCommand: AsyncParsableCommand {
 
     @OptionGroup var machine: ConfigurationOption
 
-    @Argument(help: "The node to lose. By default, each in turn.")
+    @Argument(help: "The node to lose. By default, each in turn.", transform: PrintedName.node)
     var node: String?
 
     @Option(name: [.short, .long], help: "table, wide or json.")

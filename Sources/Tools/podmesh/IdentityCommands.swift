@@ -2,6 +2,7 @@ import ArgumentParser
 import Ceph
 import ClusterAdmin
 import Foundation
+import Objects
 
 extension OutputForm: ExpressibleByArgument {}
 
@@ -41,7 +42,8 @@ struct MembersCommand: AsyncParsableCommand {
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Argument(help: "The node's name, as \"podmesh members\" shows it.")
+        @Argument(
+            help: "The node's name, as \"podmesh members\" shows it.", transform: PrintedName.node)
         var name: String
 
         @Flag(name: [.short, .long], help: "Remove the node even if it is alive.")

@@ -6,11 +6,23 @@ import ClusterAdmin
 import HostSystem
 import NodeConfiguration
 import NodeSetup
+import Objects
 import ReplicatedStorage
 
 extension ConfigurationOption {
     func storage() throws -> StorageAdministration {
         StorageAdministration(try read().ofServer()) { remark("\($0)\n") }
+    }
+}
+
+extension ObjectKey {
+    static func claim(_ text: String, in namespace: String?) throws -> ObjectKey {
+        guard let key = PrintedName.claim(text, in: namespace) else {
+            throw ValidationError(
+                "invalid PVC name or namespace; give NAME with --namespace, or NAMESPACE/NAME "
+                    + "alone, and see \"kubectl get pvc -A\"")
+        }
+        return key
     }
 }
 
@@ -83,7 +95,7 @@ struct StorageCommand: AsyncParsableCommand {
 
         @OptionGroup var machine: ConfigurationOption
 
-        @Argument(help: "The node. (default: this one)")
+        @Argument(help: "The node. (default: this one)", transform: PrintedName.node)
         var node: String?
 
         @Flag(help: "Accept fewer than three copies. The last one is never dropped.")
@@ -118,19 +130,20 @@ struct StorageCommand: AsyncParsableCommand {
     struct Copy: ParsableArguments {
         @OptionGroup var machine: ConfigurationOption
 
-        @Option(name: .shortAndLong, help: "The namespace of the PVC.")
-        var namespace: String = "default"
+        @Option(name: .shortAndLong, help: "The namespace of the PVC. (default: default)")
+        var namespace: String?
 
-        @Argument(help: "The name of the PVC.")
+        @Argument(help: "The PVC, as NAME or NAMESPACE/NAME.")
         var pvc: String
 
         @Argument(help: "A tar archive, or the raw image of a block volume.", completion: .file())
         var file: String
 
         func archive() throws -> VolumeArchive {
+            let key: ObjectKey = try .claim(pvc, in: namespace)
             try requireRoot()
             return try VolumeArchive(
-                machine.read().ofServer(), claim: pvc, namespace: namespace, file: file)
+                machine.read().ofServer(), claim: key.name, namespace: key.namespace, file: file)
         }
     }
 

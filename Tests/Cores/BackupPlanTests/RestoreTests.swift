@@ -21,6 +21,32 @@ import Testing
         #expect(throws: BackupError.self, performing: body)?.description ?? ""
     }
 
+    @Test mutating func `an ID chooses its backup, and a class the new PVC's storage`() throws {
+        let first = try world.restoreRequest("db").backup
+        world.settle(afterHours: 24)
+        let found = try world.backups.identified(by: first.shortID)
+        let key = try #require(try found.claim(expecting: true, named: nil))
+        var choice = BackupChoice(found)
+        choice.className = "local"
+        func request(as name: String?) throws -> RestoreRequest {
+            let local = StorageClass([
+                "metadata": ["name": "local"], "provisioner": "podmesh.io/local",
+            ])
+            return try RestoreRequest(
+                key, as: name, choice, from: world.backups, world.objects, classes: [local], on: "c"
+            )
+        }
+        #expect(try request(as: "copy").backup == first)
+        #expect(rejection { _ = try request(as: nil) }.contains("another StorageClass"))
+        world.apply(try request(as: "copy").hold)
+        #expect(world.claim("copy").className == "local")
+        #expect(
+            rejection { _ = try found.claim(expecting: true, named: BackupWorld.key("files")) }
+                .contains("is of PVC default/db"))
+        #expect(
+            rejection { _ = try [found, found].identified(by: first.shortID) }.contains("several"))
+    }
+
     @Test mutating func `a time chooses the backup, and a deleted PVC comes back on its node`()
         throws
     {

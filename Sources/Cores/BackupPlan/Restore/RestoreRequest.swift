@@ -9,15 +9,24 @@ package struct BackupChoice: Sendable {
     package var limit: WallTime?
     /// The user says that a node with two addresses has moved, and was not cloned.
     package var acceptsNewAddress: Bool = false
+    /// The StorageClass of a PVC that is created, if not the one that it had.
+    package var className: String?
+    private(set) var id: String?
 
     package init(series: String? = nil, until limit: WallTime? = nil) {
         (self.series, self.limit) = (series, limit)
     }
 
+    /// That backup, and what goes with it as of its time.
+    package init(_ backup: StoredBackup) {
+        (series, limit, id) = (backup.label.series, backup.time, backup.id)
+    }
+
     /// For an error that says that there is none.
     package var text: String {
-        (series.map { " in the series \($0)" } ?? "") + (limit.map { " until \($0.rfc3339)" } ?? "")
-            + "; see \"podmesh backup list\""
+        if let id { return " with the ID \(id.prefix(8)); see \"podmesh backup list\"" }
+        return (series.map { " in the series \($0)" } ?? "")
+            + (limit.map { " until \($0.rfc3339)" } ?? "") + "; see \"podmesh backup list\""
     }
 }
 
@@ -31,6 +40,7 @@ package struct RestoreRequest: Sendable {
     package let target: ObjectKey
     private let existing: BackupClaim?
     private let home: String
+    private let className: String?
     /// A newer backup is the default, but may be unsound or far smaller.
     private let alternative: StoredBackup?
     /// Leaves out the files that are damaged.
@@ -59,7 +69,14 @@ package struct RestoreRequest: Sendable {
         (self.backup, target) = (backup, key)
         existing = objects.claims.values.first { $0.claim.key == key }
         let claim: VolumeClaim = existing?.claim ?? backup.label.claim(key)
-        let storage: StorageClass? = classes.first { $0.name == claim.className }
+        className = choice.className
+        let wanted: String? = choice.className ?? claim.className
+        guard existing == nil || wanted == claim.className else {
+            throw .failed(
+                "PVC \(key.name) exists with another StorageClass; delete it, or restore into "
+                    + "another with --as")
+        }
+        let storage: StorageClass? = classes.first { $0.name == wanted }
         let isReplicated: Bool =
             existing?.volume.map { $0.image != nil } ?? storage?.isReplicated ?? false
         let isHomeReady: Bool = objects.node(named: backup.label.node)?.isReady == true
@@ -68,8 +85,8 @@ package struct RestoreRequest: Sendable {
         let advice: String = "delete the PVC, or restore into another with --as"
         if existing?.volume == nil, !isReplicated, storage?.isLocal != true {
             throw .failed(
-                "the StorageClass \"\(claim.className ?? "")\" is missing, or neither local nor "
-                    + "replicated; create PVC \(key.name) with such a class first, or see --class "
+                "the StorageClass \"\(wanted ?? "")\" is missing, or neither local nor "
+                    + "replicated; restore a new PVC with --class and such a class, or see --class "
                     + "in \"podmesh storage enable --help\"")
         }
         if existing?.volume != nil, existing?.place == nil {
@@ -142,6 +159,7 @@ package struct RestoreRequest: Sendable {
             if let original, VolumeClaim(original).key == target {
                 json = VolumeClaim(original).unbound.json.recreated
             }
+            if let className { json[path: ["spec", "storageClassName"]] = .string(className) }
             // Without it, a copy of a ReadWriteMany PVC might not mount where the original does.
             let fuse: String = "podmesh.io/allow-ceph-fuse"
             annotations[fuse] = original?["metadata"]?["annotations"]?[fuse]

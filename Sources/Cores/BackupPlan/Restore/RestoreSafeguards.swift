@@ -17,14 +17,15 @@ package struct RestoreSafeguards: Sendable {
         let kinds: [Resource] = [.pods, .deployments, .statefulSets, .cronJobs]
         // A PVC that is held waits already, and has its own way to accept the loss.
         let held: Set<String?> = Set(
-            snapshot.documents(.persistentVolumeClaims).compactMap(\.object)
+            snapshot.documents(.persistentVolumeClaims).compactMap { $0.parseObject() }
                 .filter { RestoreHold(of: $0) != nil }.map { $0["spec"]?["volumeName"]?.string })
         expectedData = ExpectedData(
-            restoreID: uid, workloads: kinds.flatMap(snapshot.documents).compactMap(\.object),
-            volumes: snapshot.documents(.persistentVolumes).compactMap(\.object)
+            restoreID: uid,
+            workloads: kinds.flatMap(snapshot.documents).compactMap { $0.parseObject() },
+            volumes: snapshot.documents(.persistentVolumes).compactMap { $0.parseObject() }
                 .filter { !held.contains($0["metadata"]?["name"]?.string) })
         let old: JSON =
-            snapshot[ClusterSettings.key]?.object
+            snapshot[ClusterSettings.key]?.parseObject()
             ?? ClusterSettings.key.emptyObject.merged(with: ["metadata": ["uid": .string(uid)]])
         var data: JSON = [
             ClusterSettings.Field.expectedData.rawValue: expectedData.text.map(JSON.string) ?? .null

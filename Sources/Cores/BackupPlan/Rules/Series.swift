@@ -115,6 +115,7 @@ extension [StoredBackup] {
     package func choose(_ choice: BackupChoice, _ ledger: BackupLedger?) throws(BackupError)
         -> StoredBackup?
     {
+        if let id = choice.id { return first { $0.id == id } }
         let limit: WallTime? = choice.limit
         let lineage: [String] = choice.series.map { [$0] } ?? ledger?.lineage ?? []
         let nearest: StoredBackup? = filter { ledger?.isOfRestoredCopy($0) != true }

@@ -47,9 +47,12 @@ extension BackupAdministration {
 
     /// Daemons' locks would make restic fail.
     private func waitUntilIdle() async throws {
-        try await poll(for: .minutes(60), or: "backups are still running; try again later") {
+        func isIdle() async throws -> Bool {
             try await api.ledger()?.records.values.contains(where: \.isRunning) == false
         }
+        guard try await !isIdle() else { return }
+        say("Waiting for the backups that are running.")
+        try await poll(for: .minutes(60), or: "backups are still running; try again later", isIdle)
     }
 
     private func forgetIncomplete(

@@ -76,9 +76,21 @@ extension BackupAdministration {
 
     func follow(_ claim: VolumeClaim, _ backup: StoredBackup) async throws {
         var shown: String = ""
+        func show(_ text: String) {
+            if exchange(&shown, with: text) != text { say("\(claim.title): \(text)") }
+        }
+        let start: Instant = .now
+        var heardAt: Instant = start
         while true {
             try await Task.sleep(for: .milliseconds(500))
-            guard let objects = try? await objects() else { continue }
+            guard let objects = try? await objects() else {
+                show("waiting for this node's API")
+                guard Instant.now - heardAt > .minutes(2) else { continue }
+                throw BackupError.failed(
+                    "the API does not respond; see \"podmesh doctor\". The restore goes on once it "
+                        + "does, and \"podmesh backup list\" shows its progress")
+            }
+            heardAt = .now
             guard let target = objects.claims[claim.uid], target.claim.restoreHold != nil else {
                 let annotations: [String: String]? =
                     objects.claims[claim.uid]?.claim.metadata.annotations
@@ -97,7 +109,22 @@ extension BackupAdministration {
             if case .awaitingAcceptance = record?.restorePhase {
                 return say("\(claim.title): \(state); \(fix).")
             }
-            if exchange(&shown, with: state) != state { say("\(claim.title): \(state)") }
+            // An Event may be left from before its cause was removed.
+            if heardAt - start > .seconds(5) { try await requireVolume(for: target, objects) }
+            show(record?.runner == nil && !fix.hasBytePrefix("wait;") ? "\(state); \(fix)" : state)
         }
+    }
+
+    /// Fails if the PVC cannot get a volume to restore into.
+    private func requireVolume(for target: BackupClaim, _ objects: BackupObjects) async throws {
+        let claim: VolumeClaim = target.claim
+        let lost: String? = objects.lostNode(of: target).map { "its node \($0) is gone" }
+        let rejection: String? = target.volume == nil ? await api.provisioningFailure(claim) : nil
+        guard let reason = lost ?? rejection else { return }
+        throw BackupError.failed(
+            "PVC \(claim.title) cannot get its data: \(reason)\nThe daemon keeps trying. "
+                + "To restore into another StorageClass, run \"kubectl delete pvc --namespace "
+                + "\(claim.namespace) \(claim.name)\", and restore the PVC with --class, such as "
+                + "--class local")
     }
 }

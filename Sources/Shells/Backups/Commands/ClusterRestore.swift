@@ -33,7 +33,7 @@ package struct ClusterRestore: Sendable {
             return false
         }
         let ledger: JSON? = try StoredState.read(configuration.dataDirectory).store
-            .snapshot[BackupLedger.key]?.object
+            .snapshot[BackupLedger.key]?.parseObject()
         let annotations: [String: String] = ObjectMeta(ledger?["metadata"] ?? [:]).annotations
         guard let origin = annotations[ClusterRestorePlan.originAnnotation] else {
             throw BackupError.failed(
@@ -61,7 +61,7 @@ package struct ClusterRestore: Sendable {
         let archive: SnapshotArchive = try restic.archive(of: origin)
         let snapshot: Snapshot = archive.store.snapshot
         var objects: BackupObjects = BackupObjects()
-        objects.ledger = snapshot[BackupLedger.key]?.object.map(BackupLedger.init)
+        objects.ledger = snapshot[BackupLedger.key]?.parseObject().map(BackupLedger.init)
         objects.readClaims(snapshot)
         var plan: ClusterRestorePlan = ClusterRestorePlan(
             objects, attachments: snapshot.all(), origin: origin, backups: backups,
@@ -69,10 +69,10 @@ package struct ClusterRestore: Sendable {
             repository: restic.location, uid: UUID().uuidString.lowercased(),
             isRehearsal: isRehearsal, at: .now)
         let settings: ClusterSettings = ClusterSettings(
-            snapshot[ClusterSettings.key]?.object ?? [:])
+            snapshot[ClusterSettings.key]?.parseObject() ?? [:])
         plan.use(
             repository: restic.location, credentials: restic.credentials.data, settings: settings,
-            secret: ResticSettings(settings).flatMap { snapshot[$0.secret]?.object })
+            secret: ResticSettings(settings).flatMap { snapshot[$0.secret]?.parseObject() })
         let (store, expected): (StoreCore, ExpectedData) = try archive.prepared(
             with: plan.changes, rehearsal: rehearsal, by: configuration.name)
         say(summary(plan, origin, objectCount: snapshot.count))

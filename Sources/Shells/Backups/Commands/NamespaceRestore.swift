@@ -43,7 +43,7 @@ package struct NamespaceRestore {
         if choice.series == nil, let ledger = objects.ledger { all = ledger.withoutClones(all) }
         let (origin, snapshot): (StoredBackup, Snapshot) = try await find(all, choice, objects)
         let sources: RestoreSources = RestoreSources(
-            all, origin, snapshot[BackupLedger.key]?.object.map(BackupLedger.init),
+            all, origin, snapshot[BackupLedger.key]?.parseObject().map(BackupLedger.init),
             until: choice.limit)
         let saved: [Item] = items(in: snapshot)
         let whole: NamespaceRestorePlan = NamespaceRestorePlan(saved)
@@ -134,7 +134,7 @@ package struct NamespaceRestore {
         var rest: [StoredBackup] = all.filter { $0.label.title == BackupLabel.clusterTitle }
         while let origin = try rest.choose(choice, objects.ledger) {
             let snapshot: Snapshot = try restic.archive(of: origin).store.snapshot
-            if let found = snapshot[namespace]?.object,
+            if let found = snapshot[namespace]?.parseObject(),
                 found["metadata"]?["deletionTimestamp"] == nil,
                 try NamespaceRestorePlan(items(in: snapshot)).items(named: references) != nil
             {
@@ -155,7 +155,8 @@ package struct NamespaceRestore {
         snapshot.keys.compactMap { key in
             let isNamespace: Bool =
                 key == Key(group: "", resource: "namespaces", name: namespace.name)
-            guard isNamespace || key.namespace == namespace.name, let json = snapshot[key]?.object,
+            guard isNamespace || key.namespace == namespace.name,
+                let json = snapshot[key]?.parseObject(),
                 let version = json["apiVersion"]?.string?.splitBytes(separator: "/").last
             else { return nil }
             let resource: Resource = Resource(

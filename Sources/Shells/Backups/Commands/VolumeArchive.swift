@@ -39,8 +39,10 @@ package struct VolumeArchive: Sendable {
 
     private func volume() async throws -> PersistentVolume {
         var volume: PersistentVolume = PersistentVolume([:])
-        try await poll(for: .seconds(30), or: "the PVC is not bound; see \"kubectl describe pvc\"")
-        {
+        let named: VolumeClaim = try await claim()
+        let reason: String =
+            await api.provisioningFailure(named) ?? "see \"kubectl describe pvc\""
+        try await poll(for: .seconds(30), or: "the PVC is not bound; \(reason)") {
             let claim: VolumeClaim = try await claim()
             guard !claim.volumeName.isEmpty else { return false }
             let key: ObjectKey = ObjectKey(.persistentVolumes, name: claim.volumeName)

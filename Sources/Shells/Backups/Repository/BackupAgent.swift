@@ -103,7 +103,8 @@ package actor BackupAgent {
     }
 
     package static func addMetrics(_ daemon: DaemonView, to text: inout MetricsText) {
-        guard let ledger = daemon.snapshot[BackupLedger.key]?.object.map(BackupLedger.init) else {
+        guard let ledger = daemon.snapshot[BackupLedger.key]?.parseObject().map(BackupLedger.init)
+        else {
             return
         }
         let backups: [(MetricsText.Labels, BackupRecord)] = ledger.sorted.filter(\.subject.isBackup)

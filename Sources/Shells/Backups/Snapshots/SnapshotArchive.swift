@@ -102,7 +102,7 @@ package struct SnapshotArchive: Sendable {
         at now: WallTime
     ) throws(ShellError) -> String? {
         // The original may still run, so this cluster gets a series of backups of its own.
-        let ledger: JSON? = store.snapshot[BackupLedger.key]?.object.map { old in
+        let ledger: JSON? = store.snapshot[BackupLedger.key]?.parseObject().map { old in
             old.merged(
                 with: BackupLedger(configMap: old)
                     .patch(beginning: BackupLedger.randomSeries(), isShared: false))

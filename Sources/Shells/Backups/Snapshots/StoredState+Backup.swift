@@ -17,6 +17,6 @@ extension StoredState {
 
     func address(of node: MachineName) -> String? {
         store.snapshot[Key(group: "", resource: "nodes", name: node.text)]
-            .flatMap { Node($0.json).internalAddress }
+            .flatMap { Node($0.parse()).internalAddress }
     }
 }

@@ -46,8 +46,10 @@ package struct Succession: Sendable {
                 max(later.appliedIndex, store.appliedIndex) - store.appliedIndex + writes
             )
         }
-        serverAddresses = stores.flatMap { $0.snapshot.documents(.nodes) }.compactMap(\.object)
-            .map(Node.init).filter { !$0.isWorker }.compactMap(\.internalAddress)
+        serverAddresses = stores.flatMap { $0.snapshot.documents(.nodes) }.compactMap {
+            $0.parseObject()
+        }
+        .map(Node.init).filter { !$0.isWorker }.compactMap(\.internalAddress)
         // After a rotation, workers do not trust the snapshot's CA any more.
         guard let former = try? IdentityDirectory(dataDirectory: oldFolder).read(),
             former.authorities.contains(where: { $0.id == authority })

@@ -385,7 +385,13 @@ def rewrite_during_export(mode, mebibytes):
 @check
 def image_snapshot_is_dropped():
     rewrite_during_export("ReadWriteOnce", 1465)
-    remove("large")
+    inside("large", "rm -f ./*")
+    podmesh("backup now --pvc large")
+    copy = "backup restore shop/large --as spare --yes"
+    podmesh(copy, fails=True, says="--class local")
+    remove("spare")
+    podmesh(f"{copy} --class local")
+    remove("large", "spare")
 
 
 @check
