@@ -38,7 +38,8 @@ import Testing
     }
 
     @Test func `there are no tabs and no white space at ends of lines`() {
-        for file in Self.texts {
+        // gofmt checks Go, and demands tabs.
+        for file in Self.texts where !file.path.hasSuffix(".go") {
             for (number, line) in file.lines.enumerated() {
                 let bytes = line.utf8
                 guard bytes.contains(9) || bytes.last == 32 || bytes.last == 13 else { continue }

@@ -15,7 +15,7 @@ struct LiveObject: Sendable {
     let record: AddOnRecord?
 
     init(_ key: Key, _ document: Document) {
-        var json: JSON = document.json
+        var json: JSON = document.parse()
         let metadata: ObjectMeta = ObjectMeta(json["metadata"] ?? [:])
         revision = document.modRevision.number
         owner = metadata.annotations[AddOn.annotation]

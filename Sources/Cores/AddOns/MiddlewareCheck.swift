@@ -14,7 +14,7 @@ struct MiddlewareCheck: Sendable {
         let middlewares: [Substring]
 
         init(_ document: Document) {
-            let json: JSON = document.json
+            let json: JSON = document.parse()
             let metadata: ObjectMeta = ObjectMeta(json["metadata"] ?? [:])
             (revision, uid) = (document.modRevision, metadata.uid)
             className =

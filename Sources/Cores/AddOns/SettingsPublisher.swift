@@ -47,7 +47,7 @@ package struct SettingsPublisher: Sendable {
         }
         creation = document?.createRevision
         let formerHosts: String? = settings[.dnsHosts]
-        settings = ClusterSettings(document?.json ?? [:])
+        settings = ClusterSettings(document?.parse() ?? [:])
         if settings[.dnsHosts] != formerHosts {
             problems = FixedNames(settings[.dnsHosts] ?? "").problems.sorted(by: <).map {
                 "dns.hosts: \(JSON.string($0.key).text) is ignored, because it \($0.value)"

@@ -18,7 +18,9 @@ extension KeyRange {
 
 extension Document {
     /// With its resourceVersion.
-    package var object: JSON? { StoredObject.read(bytes, resourceVersion: modRevision.number) }
+    package func parseObject() -> JSON? {
+        StoredObject.read(bytes, resourceVersion: modRevision.number)
+    }
 }
 
 extension Snapshot {
@@ -29,6 +31,6 @@ extension Snapshot {
     }
 
     package func all<Object: KubernetesObject>() -> [Object] {
-        documents(Object.resource).compactMap(\.object).map { Object($0) }
+        documents(Object.resource).compactMap { $0.parseObject() }.map { Object($0) }
     }
 }

@@ -19,7 +19,7 @@ package struct InstalledKubeconfig: Sendable {
         guard let pem = Self.decoded("client-certificate-data", in: text),
             Self.decoded("client-key-data", in: text) != nil,
             let der = try? PEMDocument(pemString: pem).derBytes,
-            let subject = CertificateSubject(der: der, issuedBy: authorities, at: nil),
+            let subject = CertificateSubject(der: der, issuedBy: authorities),
             subject.commonName == "kubernetes-admin", subject.organizations == ["system:masters"],
             let validity = CertificateValidity(pem: pem)
         else { return nil }

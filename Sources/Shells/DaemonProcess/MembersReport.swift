@@ -58,7 +58,7 @@ struct MembersReport {
     }
 
     private func version(of name: MachineName) -> String? {
-        Node(core.store.snapshot[ObjectKey(.nodes, name: name.text)]?.object ?? [:])
+        Node(core.store.snapshot[ObjectKey(.nodes, name: name.text)]?.parseObject() ?? [:])
             .metadata.annotations[Node.versionAnnotation]
     }
 

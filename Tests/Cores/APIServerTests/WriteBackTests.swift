@@ -77,14 +77,14 @@ import Testing
         to path: String, from source: String, _ type: ObjectSchema, _ harness: inout VerbsHarness
     ) throws {
         let read = try harness.expect(.get, source, code: 200)
-        let encoded = try #require(ProtobufEnvelope.body(of: read))
+        let encoded = try #require(ProtobufEnvelope.body(of: read.bytes))
         let fromGo = asGoWrites(try ProtobufEnvelope.document(in: encoded, .builtIn), .object(type))
         var random = Random(seed: 1)
         let bodies = [
             ("application/json", shuffled(read, &random).bytes),
             ("application/json", shuffled(read, &random).bytes),
             (ProtobufEnvelope.mediaType, encoded),
-            (ProtobufEnvelope.mediaType, try #require(ProtobufEnvelope.body(of: fromGo))),
+            (ProtobufEnvelope.mediaType, try #require(ProtobufEnvelope.body(of: fromGo.bytes))),
         ]
         for (contentType, body) in bodies {
             var request = harness.request(.put, path, contentType: contentType)

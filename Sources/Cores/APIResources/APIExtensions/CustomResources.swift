@@ -34,7 +34,7 @@ extension ResourceDefinition {
     package static func custom(
         _ key: Key, _ document: Document, _ memory: ConversionMemory
     ) -> CustomDefinitions {
-        let definition = document.json
+        let definition = document.parse()
         guard let resource = CustomResource(definition: definition) else {
             return CustomDefinitions()
         }

@@ -44,7 +44,7 @@ extension ResourceDefinition {
     package func served(_ document: Document) -> Document {
         guard let conversion, !conversion.isShown(document) else { return document }
         var document = document
-        document.bytes = stored(conversion.fromStored(document.json)).bytes
+        document.bytes = stored(conversion.fromStored(document.parse())).bytes
         return document
     }
 

@@ -4,11 +4,11 @@ package import Store
 
 extension Document {
     /// The stored text as a value.
-    package var json: JSON { JSON(stored: bytes) }
+    package func parse() -> JSON { JSON(stored: bytes) }
 
     /// The document as clients see it, with its `resourceVersion`; controllers and kubelets get it
     /// in this form too, so that what they send back is conditional on it.
-    package var servedJSON: JSON { json.withResourceVersion(modRevision) }
+    package func parseServed() -> JSON { parse().withResourceVersion(modRevision) }
 }
 
 extension ResourceDefinition {

@@ -29,7 +29,7 @@ extension Evaluation {
             StorageRules.request(of: old["spec"] ?? [:])
                 < StorageRules.request(of: claim["spec"] ?? [:])
         else { return }
-        let storageClass = stored(.storageClasses, name: StorageRules.className(of: claim))?.json
+        let storageClass = stored(.storageClasses, name: StorageRules.className(of: claim))?.parse()
         guard storageClass?.flag("allowVolumeExpansion") ?? false else {
             throw StatusError.forbidden(
                 target.resource, target.name ?? "",
@@ -62,7 +62,7 @@ extension Evaluation {
     private func defaultClass(_ classes: Resource, _ annotations: [String]) -> JSON? {
         snapshot.list(.all(of: classes))
             .filter { DefaultClass.mark.isFound(in: $0.document.bytes) }
-            .map(\.document.json).filter { $0.isDefaultClass(by: annotations) }
+            .map { $0.document.parse() }.filter { $0.isDefaultClass(by: annotations) }
             .compactMap { $0["metadata"] }
             .max {
                 ($0.text("creationTimestamp"), $1.text("name"))

@@ -66,7 +66,7 @@ extension Evaluation {
     fileprivate func checkAdminAccess(_ write: AdmittedWrite, at field: String) throws(StatusError)
     {
         let label: String = "resource.kubernetes.io/admin-access"
-        let namespace: JSON? = stored(.namespaces, name: write.target.namespace)?.json
+        let namespace: JSON? = stored(.namespaces, name: write.target.namespace)?.parse()
         guard namespace?["metadata"]?["labels"]?[label] != "true" else { return }
         throw write.forbidden(
             field, "admin access to devices requires the label `\(label): true` on the namespace")

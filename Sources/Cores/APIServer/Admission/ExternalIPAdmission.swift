@@ -14,7 +14,7 @@ extension AdmissionPlugin {
             guard !AddressedService(write.document).externalIPs.isSubset(of: before),
                 let settings = evaluation.stored(
                     key.resource, namespace: key.namespace, name: key.name),
-                ClusterSettings(settings.json).isEnabled(.denyExternalIPs)
+                ClusterSettings(settings.parse()).isEnabled(.denyExternalIPs)
             else { return }
             throw StatusError.forbidden(
                 .services, write.target.name ?? "",

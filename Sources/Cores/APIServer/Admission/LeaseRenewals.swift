@@ -46,7 +46,7 @@ extension Evaluation {
     /// Whoever uses the token of a Pod that has finished is not that Pod.
     private func unfinishedPod(_ key: ObjectKey, uid: String) -> Pod? {
         guard let document = snapshot[key.storeKey] else { return nil }
-        let pod: Pod = Pod(document.json)
+        let pod: Pod = Pod(document.parse())
         return pod.uid == uid && !pod.isFinished ? pod : nil
     }
 }

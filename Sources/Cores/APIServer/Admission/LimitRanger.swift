@@ -39,7 +39,7 @@ extension Evaluation {
         let resource = Resource.limitRanges
         let range = KeyRange.namespace(
             group: resource.group, resource: resource.plural, namespace: namespace)
-        return snapshot.list(range).flatMap { $0.document.json["spec"]?.list("limits") ?? [] }
+        return snapshot.list(range).flatMap { $0.document.parse()["spec"]?.list("limits") ?? [] }
     }
 
     /// All amounts that LimitRanges may add to a Pod; none could be stored that has more.

@@ -10,7 +10,7 @@ extension Evaluation {
         let spec = pod["spec"] ?? [:]
         let name = spec.text("serviceAccountName")
         guard
-            let account = stored(.serviceAccounts, namespace: target.namespace, name: name)?.json
+            let account = stored(.serviceAccounts, namespace: target.namespace, name: name)?.parse()
         else { return }
         try checkSecrets(
             of: ["ephemeralContainers": spec["ephemeralContainers"] ?? []], account, target)

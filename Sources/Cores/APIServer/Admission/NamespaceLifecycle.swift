@@ -21,7 +21,7 @@ extension Evaluation {
         // in before it is terminating goes with it; it must only never outlive it.
         writes.preconditions.append(.present(key))
         guard Self.deletionMark.isFound(in: namespace.bytes) else { return }
-        guard namespace.json["metadata"]?["deletionTimestamp"]?.string != nil else { return }
+        guard namespace.parse()["metadata"]?["deletionTimestamp"]?.string != nil else { return }
         throw StatusError.forbidden(
             target.resource, target.name ?? "",
             "unable to create new content in namespace \(target.namespace) because it is being "

@@ -41,7 +41,7 @@ extension Evaluation {
         guard let node = stored(.nodes, name: pod["spec"]?.text("nodeName") ?? ""),
             Self.topologyMark.isFound(in: node.bytes)
         else { return }
-        let labels = node.json["metadata"]?["labels"]
+        let labels = node.parse()["metadata"]?["labels"]
         for name in ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"] {
             guard let value = labels?[name] else { continue }
             pod[path: ["metadata", "labels", name]] = value
@@ -58,7 +58,7 @@ extension Evaluation {
         if pod.isOfStatefulSet || pod.failoverOverride ?? .wait != .wait { return true }
         guard owner.keepsReplicas else { return false }
         if pod.volumes.contains(where: { $0["persistentVolumeClaim"] != nil }) { return true }
-        guard let set = stored(.replicaSets, namespace: pod.namespace, name: owner.name)?.json,
+        guard let set = stored(.replicaSets, namespace: pod.namespace, name: owner.name)?.parse(),
             let name = ObjectMeta(set["metadata"] ?? [:]).controller?.name,
             let deployment = stored(.deployments, namespace: pod.namespace, name: name)
         else { return false }

@@ -71,7 +71,7 @@ extension Evaluation {
         guard let document = stored(.pods, namespace: target.namespace, name: name) else {
             throw StatusError.notFound(.pods, name)
         }
-        let pod = Pod(document.json)
+        let pod = Pod(document.parse())
         guard pod.uid == uid else {
             throw refused(
                 target,
@@ -112,10 +112,10 @@ extension Evaluation {
     private func csiDrivers(of pod: Pod) -> [CSIDriver] {
         let claimed: [JSON] = PodReferences(pod).names(of: "persistentvolumeclaims")
             .compactMap { stored(.persistentVolumeClaims, namespace: pod.namespace, name: $0) }
-            .compactMap { $0.json["spec"]?["volumeName"]?.string }
-            .compactMap { stored(.persistentVolumes, name: $0)?.json["spec"] }
+            .compactMap { $0.parse()["spec"]?["volumeName"]?.string }
+            .compactMap { stored(.persistentVolumes, name: $0)?.parse()["spec"] }
         return (pod.volumes + claimed).compactMap { $0["csi"].map(CSIVolumeSource.init) }
-            .compactMap { stored(.csiDrivers, name: $0.driver) }.map { CSIDriver($0.json) }
+            .compactMap { stored(.csiDrivers, name: $0.driver) }.map { CSIDriver($0.parse()) }
     }
 
     /// A node reports how the expansion of a volume went, and nothing else.
@@ -198,7 +198,7 @@ extension Evaluation {
             throw refused(
                 target, "node \(quoted) must not set blockOwnerDeletion on an owner reference")
         }
-        let uid = stored(.nodes, name: node).map { Node($0.json).uid } ?? ""
+        let uid = stored(.nodes, name: node).map { Node($0.parse()).uid } ?? ""
         guard owner.uid == uid else {
             throw refused(
                 target, "node \(node) UID mismatch: expected \(owner.uid) got \(uid)")

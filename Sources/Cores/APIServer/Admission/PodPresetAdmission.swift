@@ -32,7 +32,7 @@ extension Evaluation {
         var merge = PodPresetMerge(spec: document["spec"] ?? [:])
         var notes: [(name: String, version: String)] = []
         for (key, stored) in snapshot.list(range) {
-            let spec = stored.json["spec"] ?? [:]
+            let spec = stored.parse()["spec"] ?? [:]
             guard LabelSelector(spec["selector"] ?? [:]).matches(metadata.labels),
                 // What webhooks have seen has it already.
                 metadata.annotations["\(Self.annotationPrefix)podpreset-\(key.name)"]

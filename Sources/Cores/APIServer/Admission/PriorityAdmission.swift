@@ -102,7 +102,7 @@ extension Evaluation {
                     target.resource, target.name ?? "",
                     "no PriorityClass with name \(name) was found")
             }
-            return Priority(stored.json)
+            return Priority(stored.parse())
         }
     }
 
@@ -111,7 +111,7 @@ extension Evaluation {
     private func globalDefault() -> Priority? {
         snapshot.list(.all(of: .priorityClasses))
             .filter { Self.defaultMark.isFound(in: $0.document.bytes) }
-            .map(\.document.json).filter { $0.flag("globalDefault") }
+            .map { $0.document.parse() }.filter { $0.flag("globalDefault") }
             .map { Priority($0) }.min { $0.value < $1.value }
     }
 

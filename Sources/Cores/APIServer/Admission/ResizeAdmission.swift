@@ -24,7 +24,7 @@ extension Evaluation {
     ) throws(StatusError) {
         let pod = Pod(document)
         guard let name = pod.nodeName, document["spec"] != old?["spec"] else { return }
-        guard let node = stored(.nodes, name: name)?.json else {
+        guard let node = stored(.nodes, name: name)?.parse() else {
             throw StatusError.forbidden(
                 target.resource, target.name ?? "", "node \(quotedText(name)) not found")
         }

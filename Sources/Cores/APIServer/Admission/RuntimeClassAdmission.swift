@@ -25,7 +25,7 @@ extension Evaluation {
         let stored = name.isEmpty ? nil : stored(.runtimeClasses, name: name)
         if !name.isEmpty, stored == nil { throw refuse("RuntimeClass \"\(name)\" not found") }
         let given = document["spec"]?["overhead"] ?? [:]
-        let overhead = stored?.json["overhead"]?["podFixed"] ?? [:]
+        let overhead = stored?.parse()["overhead"]?["podFixed"] ?? [:]
         guard given == [:] || given == overhead else {
             throw refuse(
                 overhead == [:]
@@ -33,7 +33,7 @@ extension Evaluation {
                     : "Pod's Overhead doesn't match RuntimeClass's defined Overhead")
         }
         if overhead != [:] { document[path: ["spec", "overhead"]] = overhead }
-        guard let scheduling = stored?.json["scheduling"] else { return }
+        guard let scheduling = stored?.parse()["scheduling"] else { return }
         for (label, value) in scheduling["nodeSelector"]?.object ?? JSONObject() {
             let wanted = document["spec"]?["nodeSelector"]?[label]
             if let wanted, wanted != value {

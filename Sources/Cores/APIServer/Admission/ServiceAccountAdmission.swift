@@ -76,7 +76,7 @@ extension Evaluation {
 
     /// Accounts seldom say anything about their Pods; those texts are not read.
     private static func wishes(_ account: Document) -> JSON {
-        marks.contains { $0.isFound(in: account.bytes) } ? account.json : [:]
+        marks.contains { $0.isFound(in: account.bytes) } ? account.parse() : [:]
     }
 
     private static let marks = [

@@ -173,7 +173,7 @@ extension Evaluation {
     private var serviceNetworks: [IPv4Network] {
         var networks = [configuration.serviceNetwork]
         for (_, document) in snapshot.list(.all(of: .serviceCIDRs)) {
-            let json = document.json
+            let json = document.parse()
             let ready = (json["status"] ?? [:]).list("conditions").first { $0["type"] == "Ready" }
             guard json["metadata"]?["deletionTimestamp"] == nil,
                 ready == nil || ready?["status"] == "True"

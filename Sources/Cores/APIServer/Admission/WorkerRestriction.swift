@@ -155,7 +155,8 @@ extension Evaluation {
     ) throws(StatusError) {
         guard let worker else { return }
         let node: Node? =
-            target.resource == .pods ? stored(.nodes, name: worker.name).map { Node($0.json) } : nil
+            target.resource == .pods
+            ? stored(.nodes, name: worker.name).map { Node($0.parse()) } : nil
         // Else it could store anything there, outside of its quotas.
         if let old { document["metadata"]?["managedFields"] = old["metadata"]?["managedFields"] }
         if let fault = worker.fault(of: document, replacing: old, target.resource, node: node) {

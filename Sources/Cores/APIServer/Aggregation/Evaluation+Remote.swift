@@ -31,7 +31,7 @@ extension Evaluation {
     private mutating func address(of served: RemoteGroupVersion) -> ExtensionServer.Address? {
         let key = served.service
         guard let services = registry[.services],
-            let service = stored(.services, namespace: key.namespace, name: key.name)?.json
+            let service = stored(.services, namespace: key.namespace, name: key.name)?.parse()
         else { return nil }
         if service["spec"]?.text("type") == "ExternalName" {
             let name = service["spec"]?.text("externalName") ?? ""

@@ -31,7 +31,7 @@ extension Evaluation {
     func user(ofBootstrapToken token: BootstrapToken) -> UserInfo? {
         guard
             let stored = stored(
-                .secrets, namespace: "kube-system", name: "bootstrap-token-\(token.id)")?.json,
+                .secrets, namespace: "kube-system", name: "bootstrap-token-\(token.id)")?.parse(),
             stored["metadata"]?["deletionTimestamp"]?.string == nil,
             stored.text("type") == "bootstrap.kubernetes.io/token"
         else { return nil }

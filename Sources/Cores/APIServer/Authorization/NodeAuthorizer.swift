@@ -38,7 +38,7 @@ struct NodeAuthorizer {
         case ("storage.k8s.io", "volumeattachments", ""):
             guard action.verb == "get" else { return Self.onlyGet }
             let attachment = snapshot[Resource.volumeAttachments.key(name: action.name)]
-            let isOwn = attachment?.json["spec"]?.text("nodeName") == node
+            let isOwn = attachment?.parse()["spec"]?.text("nodeName") == node
             return isOwn ? .allowed : Self.unrelated(node)
         case ("", "secrets", ""), ("", "configmaps", ""):
             guard action.isRead else {
@@ -119,11 +119,11 @@ struct NodeAuthorizer {
             let key = Resource.pods.key(namespace: action.namespace, name: action.name)
             // Whoever asks for a Pod that is gone is told so.
             guard let pod = snapshot[key] else { return .allowed }
-            return Pod(pod.json).nodeName == node ? .allowed : Self.unrelated(node)
+            return Pod(pod.parse()).nodeName == node ? .allowed : Self.unrelated(node)
         case ("list", ""), ("watch", ""):
             guard action.selectedNode != node else { return .allowed }
             let key = Resource.pods.key(namespace: action.namespace, name: action.name)
-            if let pod = snapshot[key], Pod(pod.json).nodeName == node { return .allowed }
+            if let pod = snapshot[key], Pod(pod.parse()).nodeName == node { return .allowed }
             return .noOpinion(
                 "can only list/watch pods with spec.nodeName field selector")
         default:
@@ -164,13 +164,13 @@ struct NodeAuthorizer {
         let key = Resource.persistentVolumes.key(name: action.name)
         if action.verb == "delete" {
             // The kubelet does that once it has removed the directory.
-            guard let volume = snapshot[key]?.json else { return .allowed }
+            guard let volume = snapshot[key]?.parse() else { return .allowed }
             return LocalProvisioner.node(of: volume) == node
                 && LocalProvisioner.isToBeDeleted(volume)
                 ? .allowed : .noOpinion("can only delete its own released local volumes")
         }
         guard action.verb == "get" else { return Self.onlyGet }
-        return isUsed(snapshot[key]?.json, on: node) ? .allowed : Self.unrelated(node)
+        return isUsed(snapshot[key]?.parse(), on: node) ? .allowed : Self.unrelated(node)
     }
 
     private func isUsed(_ volume: JSON?, on node: String) -> Bool {
@@ -189,7 +189,7 @@ struct NodeAuthorizer {
         var isFound: Bool = false
         snapshot.forEach(in: .resource(group: "", resource: "persistentvolumes")) { _, document in
             guard document.mentions(action.name) else { return true }
-            let volume: JSON = document.json
+            let volume: JSON = document.parse()
             let source: CSIVolumeSource = CSIVolumeSource(volume["spec"]?["csi"] ?? [:])
             isFound =
                 CSIVolumeSource.SecretUse.allCases.contains { source.secret(for: $0) == secret }
@@ -208,7 +208,7 @@ struct NodeAuthorizer {
         var isFound = false
         snapshot.forEach(in: range) { _, document in
             guard document.mentions(node) else { return true }
-            let pod = Pod(document.json)
+            let pod = Pod(document.parse())
             // A node makes its mirror Pods itself, so they give it no rights.
             isFound =
                 pod.nodeName == node

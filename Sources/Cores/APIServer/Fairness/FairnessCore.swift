@@ -97,7 +97,7 @@ package struct FairnessCore: Sendable {
     package static func nominalSeats(in snapshot: Snapshot) -> [(level: String, seats: Int)] {
         var core = FairnessCore()
         let levels: [JSON] =
-            snapshot.list(.all(of: .priorityLevelConfigurations)).map(\.document.json)
+            snapshot.list(.all(of: .priorityLevelConfigurations)).map { $0.document.parse() }
         core.configure(FlowIndex(levels: levels, schemas: []).levels)
         return core.order.map { ($0, core.levels[$0]?.nominal ?? 0) }
     }

@@ -44,9 +44,6 @@ final class OpenAPISection: Sendable {
         self.definitions.elementsEqual(definitions, by: ===)
     }
 
-    /// The group version of a section of custom resources.
-    var apiVersion: String? { definitions.first?.resource.apiVersion }
-
     /// Whether ``documents()`` has one at that path; none need be made to tell.
     func hasDocument(_ path: String) -> Bool {
         definitions.contains { Self.path(of: $0.resource.apiVersion) == path }

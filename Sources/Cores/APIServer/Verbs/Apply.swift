@@ -34,7 +34,7 @@ extension Evaluation {
             if name.isEmpty, target.subresource == nil { throw StatusError.nameless(target) }
             return try create(applying: applied, sent: body.value, target, warnings)
         }
-        let old = current.json
+        let old = current.parse()
         if let version = applied["metadata"]?["resourceVersion"]?.string, !version.isEmpty,
             version != current.modRevision.description
         {

@@ -140,7 +140,7 @@ extension Evaluation {
 
     private func alreadyExists(_ existing: Document, _ target: ResourceTarget) -> StatusError {
         var error = StatusError.alreadyExists(target.resource, target.name ?? "")
-        if existing.json["metadata"]?["deletionTimestamp"]?.string != nil {
+        if existing.parse()["metadata"]?["deletionTimestamp"]?.string != nil {
             error.message = "object is being deleted: " + error.message
         }
         return error

@@ -23,7 +23,7 @@ extension Evaluation {
         var target: ResourceTarget = collection
         target.name = name
         guard let current = try current(target) else { return nil }
-        let old: JSON = current.json
+        let old: JSON = current.parse()
         let metadata: ObjectMeta = ObjectMeta(old["metadata"] ?? [:])
         let owners: [ManagedFields.Entry] = ManagedFields(json: metadata.json["managedFields"])
             .entries.filter { $0.fields.contains([.field("spec"), .field("versions")]) }

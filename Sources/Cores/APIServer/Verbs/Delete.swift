@@ -18,7 +18,7 @@ extension Evaluation {
         _ target: ResourceTarget, _ options: DeleteOptions
     ) throws(StatusError) -> Planned {
         let current = try existing(target)
-        let old = current.json
+        let old = current.parse()
         try checkPreconditions(options, current, old, target)
         try checkMayGo(target)
         try restrictNode(nil, replacing: old, target)

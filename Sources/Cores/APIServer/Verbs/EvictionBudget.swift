@@ -24,7 +24,7 @@ extension Evaluation {
                 "This pod has more than one PodDisruptionBudget, which the eviction subresource "
                     + "does not support.")
         }
-        var json = budget.json
+        var json = budget.parse()
         let status = json["status"] ?? [:]
         if !pod.isReady, mayGoUnready(json) { return }
         let observed = status.count("observedGeneration")
@@ -78,7 +78,7 @@ extension Evaluation {
         let range = KeyRange.namespace(
             group: resource.group, resource: resource.plural, namespace: pod.metadata.namespace)
         return snapshot.list(range).filter { _, document in
-            guard let selector = document.json["spec"]?["selector"] else { return false }
+            guard let selector = document.parse()["spec"]?["selector"] else { return false }
             return LabelSelector(selector).matches(pod.metadata.labels)
         }.map { ($0.key, $0.document) }
     }

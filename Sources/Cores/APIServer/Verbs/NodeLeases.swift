@@ -22,7 +22,7 @@ package struct MachineContacts: Sendable, Equatable {
     /// The document as it is read; the text of any other than a Node's Lease.
     func renewed(_ document: Document, key: Key) -> Document {
         guard key.namespace == Self.namespace, let time = times[key.name] else { return document }
-        var json = document.json
+        var json = document.parse()
         let text = time.rfc3339Micro
         guard json["spec"]?["renewTime"]?.string ?? "" < text else { return document }
         json[path: ["spec", "renewTime"]] = .string(text)

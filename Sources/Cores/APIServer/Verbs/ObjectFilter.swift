@@ -102,7 +102,7 @@ struct ObjectFilter: Sendable {
     }
 
     func matches(_ key: Key, _ document: Document) -> Bool {
-        matches(key, document) { document.json }
+        matches(key, document) { document.parse() }
     }
 
     func matches(_ key: Key, _ document: Document, parsed: () -> JSON) -> Bool {

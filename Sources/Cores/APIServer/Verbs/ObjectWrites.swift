@@ -13,7 +13,7 @@ extension Evaluation {
         guard case .patch(let key, _, _) = write, [.pods, .nodes].contains(key.resource),
             let document = snapshot[key.storeKey]
         else { return }
-        let owner: String? = key.resource == .pods ? Pod(document.json).nodeName : key.name
+        let owner: String? = key.resource == .pods ? Pod(document.parse()).nodeName : key.name
         guard owner != NodeAuthorizer.node(of: user) else { return }
         throw .forbidden(key.resource, key.name, "it belongs to another node")
     }

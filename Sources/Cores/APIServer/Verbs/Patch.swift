@@ -126,7 +126,7 @@ extension Evaluation {
     ) throws(StatusError) -> Planned {
         if case .apply(let body) = patch { return try apply(target, body) }
         let current = try existing(target)
-        let old = current.json
+        let old = current.parse()
         if target.subresource?.name == "scale" {
             let scale = try scale(of: old, target)
                 .withResourceVersion(current.modRevision)

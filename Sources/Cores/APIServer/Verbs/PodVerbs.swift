@@ -102,7 +102,7 @@ extension Evaluation {
             return error
         }
         let current = try existing(target)
-        let old = current.json
+        let old = current.parse()
         let pod = Pod(old)
         if let uid, !uid.isEmpty, uid != pod.uid {
             throw conflict(
@@ -154,7 +154,7 @@ extension Evaluation {
             throw StatusError(.badRequest, "name in URL does not match name in Eviction object")
         }
         if isRestrictedToNode {
-            try restrictNode(nil, replacing: existing(target).json, target)
+            try restrictNode(nil, replacing: existing(target).parse(), target)
         }
         let body: JSON = try mutated(body, as: Self.evictions, target)
         let deletion = try DeleteOptions(.empty, body: body["deleteOptions"] ?? [:])
@@ -165,7 +165,7 @@ extension Evaluation {
         deleteOptions.isDryRun = options.isDryRun
         // Before the budget: operators move a Pod when their webhook hears of its eviction.
         try askWebhooks(.create, target, body)
-        try chargeBudget(for: existing(target).json, &writes)
+        try chargeBudget(for: existing(target).parse(), &writes)
         let planned = try withoutWebhooks { evaluation throws(StatusError) in
             try evaluation.delete(plain, deleteOptions)
         }

@@ -116,7 +116,7 @@ extension Evaluation {
         else { throw StatusError.unknownPath }
         let target = ResourceTarget(definition: pods, namespace: names[0], name: names[1])
         // The client is authorized for this node alone, and must not learn what others run.
-        guard try Pod(existing(target).json).nodeName == node else {
+        guard try Pod(existing(target).parse()).nodeName == node else {
             throw .notFound(.pods, names[1])
         }
         let query = try QueryParameters("container=\(names[2])&\(request.query)")
@@ -126,7 +126,7 @@ extension Evaluation {
     private mutating func pod(
         _ target: ResourceTarget, _ name: ProxyName
     ) throws(StatusError) -> ProxyRequest.Destination {
-        let pod = try existing(target).json
+        let pod = try existing(target).parse()
         let address = pod["status"]?.text("podIP") ?? ""
         var port = Int(name.port)
         if name.port.isEmpty {
@@ -144,7 +144,7 @@ extension Evaluation {
     private mutating func node(
         _ target: ResourceTarget, _ name: ProxyName
     ) throws(StatusError) -> ProxyRequest.Destination {
-        let node = try existing(target).json
+        let node = try existing(target).parse()
         let told = node["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.integer ?? 0
         // Clients name the port that the Node tells, or the one that kubelets usually have.
         if ["", "10250", "\(told)"].contains(name.port) { return .kubelet(node: name.name) }

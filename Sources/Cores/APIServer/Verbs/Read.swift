@@ -27,7 +27,7 @@ extension Evaluation {
                 document, key: target.definition.key(namespace: target.namespace, name: name))
         }
         if target.subresource?.name == "scale" {
-            let scale = try shownScale(of: document.json, target)
+            let scale = try shownScale(of: document.parse(), target)
             return PendingResponse(
                 code: 200, body: .derived(scale), format: format, warnings: [], written: nil,
                 wall: wall
@@ -40,7 +40,7 @@ extension Evaluation {
             bytes.append(UInt8(ascii: "\n"))
             return APIResponse(code: 200, contentType: format.contentType, body: bytes)
         }
-        return pending(document.json, target.definition).finish(at: document.modRevision)
+        return pending(document.parse(), target.definition).finish(at: document.modRevision)
     }
 
     private mutating func list(

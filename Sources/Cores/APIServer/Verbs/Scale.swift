@@ -45,7 +45,7 @@ extension Evaluation {
         _ target: ResourceTarget, _ scale: JSON
     ) throws(StatusError) -> Planned {
         let current = try existing(target)
-        let old = current.json
+        let old = current.parse()
         let document = try workload(old, scaledBy: scale, target)
         return try write(
             ownership(target).update(old: old, new: document), over: current, old, target)
@@ -56,7 +56,7 @@ extension Evaluation {
         _ target: ResourceTarget, _ applied: JSON
     ) throws(StatusError) -> Planned {
         let current = try existing(target)
-        let old = current.json
+        let old = current.parse()
         var scale = try scale(of: old, target).merged(with: applied)
         if scale["metadata"]?["name"] == nil {
             scale[path: ["metadata", "name"]] = .string(target.name ?? "")

@@ -74,7 +74,7 @@ final class SelectorIndex: Sendable {
     private func value(of key: Key, _ document: Document) -> String? {
         switch attribute {
         case .label(let name): definition.labels(of: document)[name]?.string
-        case .field(let name): definition.selectableValue(name, key, document.json)
+        case .field(let name): definition.selectableValue(name, key, document.parse())
         }
     }
 }

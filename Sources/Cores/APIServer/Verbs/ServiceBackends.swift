@@ -23,7 +23,7 @@ extension Evaluation {
     ) throws(StatusError) -> ProxyRequest.Destination {
         var portName = name.port
         if let number = Int64(name.port) {
-            let service = try existing(target).json
+            let service = try existing(target).parse()
             let ports = service["spec"]?.list("ports") ?? []
             guard let port = ports.first(where: { $0["port"]?.integer == number }) else {
                 throw StatusError(
@@ -49,7 +49,7 @@ extension Evaluation {
         of name: String, in namespace: String, _ portName: String
     ) throws(StatusError) -> [Backend] {
         var found: [Backend] = []
-        let endpoints = stored(.endpoints, namespace: namespace, name: name)?.json
+        let endpoints = stored(.endpoints, namespace: namespace, name: name)?.parse()
         for subset in endpoints?.list("subsets") ?? [] {
             guard let port = Self.port(portName, of: subset) else { continue }
             found += subset.list("addresses").filter(isOnLiveNode).map {
@@ -62,7 +62,7 @@ extension Evaluation {
             QueryParameters("labelSelector=kubernetes.io/service-name%3D\(name)"),
             limits: configuration.limits)
         for (key, document) in snapshot.list(slices.range) where slices.matches(key, document) {
-            let slice = document.json
+            let slice = document.parse()
             guard let port = Self.port(portName, of: slice) else { continue }
             for endpoint in slice.list("endpoints")
             where endpoint["conditions"]?["ready"]?.bool ?? true && isOnLiveNode(endpoint) {
@@ -85,7 +85,7 @@ extension Evaluation {
 
     private func isPod(_ backend: Backend, in namespace: String) -> Bool {
         guard let reference = backend.reference, reference.text("namespace") == namespace,
-            let pod = stored(.pods, namespace: namespace, name: reference.text("name"))?.json
+            let pod = stored(.pods, namespace: namespace, name: reference.text("name"))?.parse()
         else { return false }
         let status = pod["status"] ?? [:]
         return status.text("podIP") == backend.host

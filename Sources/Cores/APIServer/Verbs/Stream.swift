@@ -17,7 +17,7 @@ extension Evaluation {
         _ kind: StreamKind, _ target: ResourceTarget, _ query: QueryParameters,
         _ request: APIRequest
     ) throws(StatusError) -> APIOutcome {
-        let pod = Pod(try existing(target).json)
+        let pod = Pod(try existing(target).parse())
         let streamKind: StreamRequest.Kind
         var container = ""
         switch kind {

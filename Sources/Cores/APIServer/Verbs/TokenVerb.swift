@@ -15,7 +15,7 @@ extension Evaluation {
         request[path: ["spec", "expirationSeconds"]] = .integer(Self.seconds(of: request))
         try restrictToken(request["spec"] ?? [:], target)
         request = try mutated(.create, target, request)
-        let account = try existing(target).json
+        let account = try existing(target).parse()
         try checkMetadata(of: request, fits: account)
         let spec = request["spec"] ?? [:]
         var audiences = spec["audiences"].strings
@@ -44,7 +44,7 @@ extension Evaluation {
             if name == "pod", let node = Pod(bound).nodeName {
                 var reference: JSON = ["name": .string(node)]
                 if let document = stored(.nodes, name: node) {
-                    reference = Self.reference(document.json)
+                    reference = Self.reference(document.parse())
                 }
                 kubernetes["node"] = reference
             }
@@ -151,7 +151,7 @@ extension Evaluation {
             let document = stored(
                 resource, namespace: resource.isNamespaced ? target.namespace : "", name: name)
         else { throw StatusError.notFound(resource, name) }
-        let json = document.json
+        let json = document.parse()
         let uid = json["metadata"]?["uid"]?.string ?? ""
         if let wanted = object["uid"]?.string, !wanted.isEmpty, wanted != uid {
             throw StatusError.conflict(

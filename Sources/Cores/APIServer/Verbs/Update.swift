@@ -34,7 +34,7 @@ extension Evaluation {
             throw StatusError.notFound(target.resource, name)
         }
         try checkNamesVersion(document, target)
-        let old: JSON = current.json
+        let old: JSON = current.parse()
         if options.isOfClient, target.definition.custom == nil {
             target.definition.schema.keepSpelling(&document, of: old)
         }

@@ -92,7 +92,7 @@ extension Evaluation {
         let filter = try ObjectFilter(target, query, limits: configuration.limits)
         var subjects: [UsageQuery.Subject] = []
         func add(_ document: Document) {
-            let json = document.json
+            let json = document.parse()
             let metadata = json["metadata"] ?? [:]
             let name = metadata.text("name")
             let node = kind == .nodes ? name : json["spec"]?.text("nodeName") ?? ""

@@ -48,7 +48,7 @@ struct ShownDocument: Sendable {
     mutating func matches(_ filter: ObjectFilter, _ key: Key) -> Bool {
         let document: Document = document
         return filter.matches(key, document) {
-            let json: JSON = parsed ?? document.json
+            let json: JSON = parsed ?? document.parse()
             parsed = .some(json)
             return json
         }

@@ -84,7 +84,7 @@ extension NodeCore {
     func objects(in range: KeyRange) -> [(ObjectKey, JSON)] {
         var objects: [(ObjectKey, JSON)] = []
         for (key, document) in localSnapshot.list(range, after: nil, limit: .max) {
-            guard let key = objectKey(key), let json = document.object else { continue }
+            guard let key = objectKey(key), let json = document.parseObject() else { continue }
             objects.append((key, sharedPart(key, json) ?? json))
         }
         return objects

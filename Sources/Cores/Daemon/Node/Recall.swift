@@ -97,7 +97,7 @@ extension Snapshot {
             key.kind == .pod ? .pods : .services, namespace: key.namespace, name: key.name)
         guard let document = self[Key(object)] else { return false }
         var publisher: AssignmentPublisher = AssignmentPublisher()
-        _ = publisher.update(object, document.object, revision: 0)
+        _ = publisher.update(object, document.parseObject(), revision: 0)
         return !publisher.entry(of: key, revision: 0).isTombstone
     }
 }

@@ -167,7 +167,7 @@ struct WorkerCore: NodeRole {
             guard let key = node.objectKey(change.key), node.isRead(key, change.document) else {
                 return nil
             }
-            return (key, change.document?.object)
+            return (key, change.document?.parseObject())
         }
         node.onObjectsChanged(objects, at: now, into: &out)
     }
@@ -241,7 +241,7 @@ struct WorkerCore: NodeRole {
         // A Pod that must not run twice.
         func isRecalled(_ document: Document?) -> Bool {
             guard let document, node.ownMention.isFound(in: document.bytes),
-                let pod = document.object.map(Pod.init)
+                let pod = document.parseObject().map(Pod.init)
             else { return false }
             return pod.isRecallable && (pod.isOfStatefulSet || pod.mobility != nil)
         }

@@ -33,7 +33,7 @@ package struct StorageReader: Sendable {
         guard view.cluster != nil else { return view }
         let report: Document? = snapshot[StorageReport.key]
         if exchange(&reportVersion, with: report?.modRevision) != reportVersion {
-            view.report = report?.object.flatMap { StorageReport(configMap: $0) }
+            view.report = report?.parseObject().flatMap { StorageReport(configMap: $0) }
         }
         let isCoordinator: Bool = view.isCoordinator(node)
         readServers(isCoordinator ? snapshot : nil)
@@ -63,7 +63,7 @@ package struct StorageReader: Sendable {
 
 extension DaemonView {
     package var cluster: StorageCluster? {
-        snapshot[StorageCluster.key]?.object.flatMap { StorageCluster(secret: $0) }
+        snapshot[StorageCluster.key]?.parseObject().flatMap { StorageCluster(secret: $0) }
     }
 
     package var report: StorageReport? {
@@ -72,6 +72,6 @@ extension DaemonView {
         if let cluster, cluster.coordinator(among: alive) == nil {
             return StorageReport(cluster, nil)
         }
-        return snapshot[StorageReport.key]?.object.flatMap { StorageReport(configMap: $0) }
+        return snapshot[StorageReport.key]?.parseObject().flatMap { StorageReport(configMap: $0) }
     }
 }

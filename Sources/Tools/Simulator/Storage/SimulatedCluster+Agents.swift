@@ -71,7 +71,8 @@ extension SimulatedCluster {
     private func storageProblem(_ daemon: DaemonView, _ agents: VirtualAgents) -> String? {
         guard !agents.members.isEmpty, agents.members.allSatisfy({ $0.isRunning && !$0.isBarred })
         else { return nil }
-        let image: String = VolumeClaim(daemon.snapshot[Self.claim]?.object ?? [:]).volumeName
+        let image: String = VolumeClaim(daemon.snapshot[Self.claim]?.parseObject() ?? [:])
+            .volumeName
         let isWhole: Bool = daemon.cluster?.members.count == agents.members.count
         guard !isWhole || agents.model.ceph.images[image] == nil else { return nil }
         return "replicated storage lacks a member or the volume: \(daemon.report?.problems ?? [])"

@@ -36,7 +36,7 @@ extension Evaluation {
         guard let namespace, namespace.mentions(PodSecurityPolicy.prefix),
             let template = Self.templatePaths[target.resource].flatMap({ document[path: $0] })
         else { return }
-        let policy = PodSecurityPolicy(labels: namespace.json["metadata"]?["labels"])
+        let policy = PodSecurityPolicy(labels: namespace.parse()["metadata"]?["labels"])
         func faults(_ level: PodSecurityLevel) -> [PodSecurityFault] {
             PodSecurityCheck.faults(
                 of: template["spec"] ?? [:],
@@ -114,7 +114,7 @@ extension Evaluation {
         let range = KeyRange.namespace(group: "", resource: "pods", namespace: namespace)
         var counts: [String: (first: String, count: Int)] = [:]
         for (key, document) in snapshot.list(range, limit: Self.podsCheckedMax) {
-            let pod = document.json
+            let pod = document.parse()
             let faults = PodSecurityCheck.faults(
                 of: pod["spec"] ?? [:], annotations: pod["metadata"]?["annotations"] ?? [:], level)
             guard !faults.isEmpty else { continue }

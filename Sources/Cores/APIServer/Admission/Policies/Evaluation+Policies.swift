@@ -128,7 +128,7 @@ extension Evaluation {
         for name in ["object", "oldObject"] { attributes[name] = nil }
         let namespace =
             target.resource == .namespaces || target.namespace.isEmpty
-            ? nil : stored(.namespaces, name: target.namespace)?.json
+            ? nil : stored(.namespaces, name: target.namespace)?.parse()
         let action = AccessQuestion.Action(
             group: target.resource.group, resource: target.resource.plural,
             subresource: target.subresource?.name ?? "", namespace: request.namespace,
@@ -182,7 +182,7 @@ extension Evaluation {
         let name = reference.text("name")
         guard name.isEmpty else {
             let target = ResourceTarget(definition: definition, namespace: namespace, name: name)
-            return try current(target).map { [$0.json] } ?? []
+            return try current(target).map { [$0.parse()] } ?? []
         }
         let selector = LabelSelector(reference["selector"] ?? [:])
         let storage = definition.storage
@@ -192,7 +192,7 @@ extension Evaluation {
             : .namespace(group: storage.group, resource: storage.plural, namespace: namespace)
         var found: [JSON] = []
         for (_, document) in snapshot.list(range) {
-            guard let json = try known(document, as: definition)?.json,
+            guard let json = try known(document, as: definition)?.parse(),
                 selector.matches(ObjectMeta(json["metadata"] ?? [:]).labels)
             else { continue }
             found.append(json)

@@ -33,7 +33,7 @@ extension Evaluation {
         var action = Action(verb: "get", group: "*", version: "*", resource: "*")
         (action.namespace, action.name) = ("*", "*")
         let policy =
-            policies.map { stored($0, name: document["spec"]?.text("policyName") ?? "")?.json }
+            policies.map { stored($0, name: document["spec"]?.text("policyName") ?? "")?.parse() }
             ?? document
         if let kind = policy?["spec"]?["paramKind"] {
             let wanted = AdmissionPolicy.ParamKind(kind)

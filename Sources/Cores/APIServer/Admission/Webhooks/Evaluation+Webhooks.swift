@@ -261,9 +261,9 @@ extension Evaluation {
     /// A rehearsal calls no webhook outside of it.
     func address(of server: WebhookServer) throws(StatusError) -> (host: String, port: Int) {
         let found: (host: String, port: Int) = try locate(server)
-        let settings: JSON = snapshot[ClusterSettings.key.storeKey]?.json ?? [:]
+        let settings: JSON = snapshot[ClusterSettings.key.storeKey]?.parse() ?? [:]
         guard let rehearsal = Rehearsal(ClusterSettings(settings)) else { return found }
-        let nodes: [Node] = snapshot.list(.all(of: .nodes)).map { Node($0.document.json) }
+        let nodes: [Node] = snapshot.list(.all(of: .nodes)).map { Node($0.document.parse()) }
         guard let refusal = rehearsal.refusal(ofWebhookAt: found.host, nodes: nodes)
         else { return found }
         throw StatusError(.serviceUnavailable, refusal)
@@ -319,7 +319,7 @@ extension Evaluation {
         let target: ResourceTarget = request.target
         let own: JSON? =
             target.resource == .namespaces && target.subresource == nil ? request.object : .none
-        let namespace = own ?? stored(.namespaces, name: request.namespace)?.json
+        let namespace = own ?? stored(.namespaces, name: request.namespace)?.parse()
         return ObjectMeta(namespace?["metadata"] ?? [:]).labels
     }
 }

@@ -46,9 +46,8 @@ struct WebhookRequest: Sendable {
         self.object = object
         self.old = old
         let definition = target.definition
-        equivalents = registry.definitions.filter {
-            $0.storage == definition.storage && $0.resource != definition.resource
-        }
+        equivalents = registry.definitions(storedAs: definition.storage)
+            .filter { $0.resource != definition.resource }
     }
 
     /// Takes the object as a webhook or a policy has left it, in the version that the target names.

@@ -45,7 +45,7 @@ extension NodeCore {
         let part = localSnapshot.list(
             KeyRange(.pods), after: load.last, limit: countMax)
         for (key, document) in part {
-            guard let key = objectKey(key), let json = document.object else { continue }
+            guard let key = objectKey(key), let json = document.parseObject() else { continue }
             notePolicies(of: key, json)
         }
         let isWhole = part.count < countMax

@@ -18,7 +18,7 @@ extension NodeRole {
         if !node.routes.isLoaded {
             // DNS now forwards the queries that it has held, and must know which ones not to.
             let snapshot: Snapshot = isCatchingUp ? node.store.snapshot : storedSnapshot
-            let settings: JSON = snapshot[Key(ClusterSettings.key)]?.json ?? [:]
+            let settings: JSON = snapshot[Key(ClusterSettings.key)]?.parse() ?? [:]
             node.services.setFixedNames(ClusterSettings(settings)[.dnsHosts])
         }
         return true

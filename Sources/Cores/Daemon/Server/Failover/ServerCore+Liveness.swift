@@ -81,7 +81,8 @@ extension ServerCore {
         result.lease = configuration.control.fencing.lease
         // Ceph outlives a daemon that only restarts.
         result.lost = liveness.names(.left).filter {
-            Node(node.store.snapshot[ObjectKey(.nodes, name: $0)]?.object ?? [:]).isShuttingDown
+            Node(node.store.snapshot[ObjectKey(.nodes, name: $0)]?.parseObject() ?? [:])
+                .isShuttingDown
         }.union(liveness.names(.failed))
         return result
     }
@@ -95,7 +96,7 @@ extension ServerCore {
             leaseEnd: (node.contact ?? .zero) + configuration.control.fencing.lease)
         // The address is the original's. The settings are parsed only when it would be taken.
         if virtualAddress.term == nil, view.leadingTerm != nil, view.rivals.isEmpty,
-            let settings = node.store.snapshot[ClusterSettings.key]?.object,
+            let settings = node.store.snapshot[ClusterSettings.key]?.parseObject(),
             Rehearsal(ClusterSettings(settings)) != nil
         {
             view.mustYield = true

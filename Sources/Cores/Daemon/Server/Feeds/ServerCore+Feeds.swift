@@ -118,7 +118,7 @@ extension ServerCore {
             node.store.snapshot[$0]
         }
         var report: UsageReport = report
-        let uids: Set<String> = Set(pods.compactMap(\.object).map { Pod($0).uid })
+        let uids: Set<String> = Set(pods.compactMap { $0.parseObject() }.map { Pod($0).uid })
         report.pods = report.pods.filter { uids.contains($0.key) }
         return report
     }

@@ -29,7 +29,7 @@ struct AssignmentRecovery: Sendable {
             where resource != .pods || table[.pod(key.namespace, key.name)] == nil {
                 rows += publisher.update(
                     ObjectKey(resource, namespace: key.namespace, name: key.name),
-                    document.object, revision: snapshot.revision.number)
+                    document.parseObject(), revision: snapshot.revision.number)
             }
             left -= page.count
             cursor = left > 0 ? nil : page.last?.key

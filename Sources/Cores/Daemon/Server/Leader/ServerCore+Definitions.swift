@@ -57,7 +57,7 @@ extension ServerCore {
 
     /// What a definition says of its objects.
     private static func look(_ definition: Document?) -> [JSON?] {
-        let document = definition?.object
+        let document = definition?.parseObject()
         return [document?["spec"], document?["status"]?["acceptedNames"]]
     }
 }

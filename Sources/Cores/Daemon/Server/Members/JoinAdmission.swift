@@ -76,7 +76,7 @@ extension ServerCore {
     package static func joinToken(
         _ id: String, in snapshot: Snapshot, at wall: WallTime, _ isTokenSecret: (String) -> Bool
     ) throws(StatusError) -> JSON {
-        guard let secret = snapshot[TokenSecret.key(ofToken: id)]?.object,
+        guard let secret = snapshot[TokenSecret.key(ofToken: id)]?.parseObject(),
             ["bootstrap.kubernetes.io/token", TokenSecret.workerType]
                 .contains(secret["type"]?.string),
             secret["metadata"]?["deletionTimestamp"]?.string == nil, text(secret, "token-id") == id,
