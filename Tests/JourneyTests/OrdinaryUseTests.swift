@@ -129,6 +129,10 @@ extension JourneyTests {
             #expect(missing.status != 0 && missing.errors.contains("no-such-program"), "\(missing)")
         }
 
+        @Test func `ordinary mishaps heal without a person`() async throws {
+            try await cluster.passChecks(of: "mishaps")
+        }
+
         @Test func `every machine answers for every name`() async throws {
             try await cluster.applyExample("subdomain")
             try await cluster.deployWeb()

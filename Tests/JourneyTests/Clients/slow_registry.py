@@ -1,8 +1,8 @@
 """A registry on a free port of 127.0.0.1, which it prints first.
 
 Every name and tag is an image with one layer, which the tags of a name share. A layer takes ten
-seconds, or two from where a download resumes. That of `stalled` stops halfway. Each GET is printed
-as `NAME manifests` or `NAME blobs OFFSET`, and `NAME halfway` follows.
+seconds, or two from where a download resumes. That of `stalled…` stops halfway. Each GET is
+printed as `NAME manifests` or `NAME blobs OFFSET`, and `NAME halfway` follows.
 """
 
 import hashlib
@@ -64,7 +64,7 @@ class Registry(http.server.BaseHTTPRequestHandler):
         for offset in range(start, len(data), PIECE):
             if offset == PIECE * PIECES // 2:
                 print(f"{name} halfway\n", end="", flush=True)
-                time.sleep(600 if name == "stalled" else 0)
+                time.sleep(600 if name.startswith("stalled") else 0)
             time.sleep(0 if offset == start else 0.2 if start else 0.5)
             self.wfile.write(data[offset : offset + PIECE])
 

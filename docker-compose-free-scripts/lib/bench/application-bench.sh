@@ -27,9 +27,12 @@ start_application() {
     kubectl cordon --selector "kubernetes.io/hostname!=$2"
     # Unlike busybox's httpd, this server keeps its connections.
     # shellcheck disable=SC2016
-    kubectl create deployment bench --image "$1" -- sh -c 'trap exit TERM
+    kubectl create deployment bench --image "$1" --dry-run=client --output yaml -- \
+        sh -c 'trap exit TERM
         nc -ll -p 80 -e sh -c "$0" & wait' 'while read -r line; do
-        [ ${#line} -gt 1 ] || printf "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"; done'
+        [ ${#line} -gt 1 ] || printf "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"; done' |
+        sed 's/^\( *\)resources: {}/\1readinessProbe: {tcpSocket: {port: 80}}/' |
+        kubectl create --filename -
     kubectl rollout status deployment/bench --timeout 300s
     kubectl uncordon --selector kubernetes.io/hostname
     for _ in $(seq 300); do

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154 # The sourcing script sets the shared variables.
 # The benchmarks that kill a machine. Sourced by bench.
 
-# Six Pods with the label app=bench behind a Service, two on each of three machines.
+# deploy_bench KIND [REPLICAS] [SECONDS]: six Pods with the label app=bench behind a Service, two on
+# each of three machines. They have a default probe, and listen after so many seconds (0).
 deploy_bench() {
     kubectl delete deployment,statefulset,service bench --ignore-not-found >/dev/null
     until [ -z "$(kubectl get pods --selector app=bench --output name)" ]; do sleep 0.1; done
@@ -10,32 +11,36 @@ apiVersion: apps/v1
 kind: $1
 metadata: {name: bench}
 spec:
-  replicas: 6
+  replicas: ${2:-6}
   $([ "$1" = Deployment ] || echo "podManagementPolicy: Parallel")
   selector: {matchLabels: {app: bench}}
   template:
     metadata: {labels: {app: bench}}
     spec:
       terminationGracePeriodSeconds: 0
-      containers: [{name: httpd, image: busybox, command: [httpd, -f, -p, "80", -h, /etc]}]
+      containers:
+        - name: httpd
+          image: busybox
+          command: [sh, -c, "sleep ${3:-0}; exec httpd -f -p 80 -h /etc"]
+          readinessProbe: {httpGet: {port: 80, path: /hostname}}
 ---
 apiVersion: v1
 kind: Service
 metadata: {name: bench}
 spec: {selector: {app: bench}, ports: [{port: 80}]}
 MANIFESTS
-    until [ "$(replicas_outside none)" -ge 6 ]; do sleep 0.1; done
+    until [ "$(replicas_outside none)" -ge "${2:-6}" ]; do sleep 0.1; done
     sleep 1
 }
 
 replicas_outside() {
     kubectl --request-timeout 2s get pods --selector app=bench --output \
-        'jsonpath={range .items[*]}{.status.phase} {.spec.nodeName}{"\n"}{end}' 2>/dev/null |
-        awk -v gone="$1" '$1 == "Running" && $2 != gone' | wc --lines
+        'custom-columns=:status.conditions[?(@.type=="Ready")].status,:spec.nodeName' 2>/dev/null |
+        awk -v gone="$1" '$1 == "True" && $2 != gone' | wc --lines
 }
 
-# time_replacement NAME [COUNT]: cuts its power, and prints the seconds until so many Pods (six) run
-# elsewhere.
+# time_replacement NAME [COUNT]: cuts its power, and prints the seconds until so many Pods (six) are
+# Ready elsewhere.
 time_replacement() {
     start=$(now)
     "$scripts/kill" "$1"
@@ -83,4 +88,15 @@ bench_failover() {
         wait_until_untainted
     done | summary "$1" s "$limit"
     kubectl delete deployment,statefulset,service bench --ignore-not-found --wait=false >/dev/null
+}
+
+bench_sole() {
+    for _ in $(seq "$runs"); do
+        deploy_bench Deployment 1 1
+        victim=$(kubectl get pods --selector app=bench --output 'jsonpath={..nodeName}')
+        time_replacement "$victim" 1
+        "$scripts/start" "$victim" >/dev/null
+        wait_until_untainted
+    done | summary sole s
+    kubectl delete deployment,service bench --wait=false >/dev/null
 }

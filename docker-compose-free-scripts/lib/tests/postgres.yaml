@@ -35,6 +35,7 @@ spec:
           image: postgres:debian
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           env: [{name: PGDATA, value: /volume/data}, {name: TZ, value: UTC0}]
+          readinessProbe: {tcpSocket: {port: 5432}}
           volumeMounts: [{name: data, mountPath: /volume}]
           command:
             - sh

@@ -54,7 +54,7 @@ def pod_spec(command, port):
     }
     if port:
         container["ports"] = [{"containerPort": port}]
-        container["readinessProbe"] = {"tcpSocket": {"port": port}, "periodSeconds": 1}
+        container["readinessProbe"] = {"tcpSocket": {"port": port}}
     return {
         "terminationGracePeriodSeconds": 1,
         "securityContext": {"runAsUser": 65534},
