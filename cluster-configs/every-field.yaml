@@ -148,7 +148,7 @@ kubelet:
     # "fence".
     startWithoutQuorum: true
     # Concurrent image pulls; 1 pulls serially.
-    parallelPulls: 4
+    parallelPulls: 100
     # The share of the image disk for images that are pulled ahead of a failover; 0 turns that off.
     warmImagesPercent: 10
     # Container log rotation: the size at which a log is rotated, and how many files are kept.

@@ -30,6 +30,8 @@ spec:
           imagePullPolicy: IfNotPresent
           env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
           command: [nc, -ll, -p, "1313", -e, sh, -c, 'while date "+%T from $NODE"; do sleep 1; done']
+          readinessProbe:
+            tcpSocket: {port: 1313}
 ---
 apiVersion: v1
 kind: Service

@@ -30,6 +30,8 @@ spec:
           command: [sh, -c, "hostname >/tmp/index.html; exec httpd -f -p 8080 -h /tmp"]
           ports:
             - containerPort: 8080
+          readinessProbe:
+            httpGet: {port: 8080}
 ---
 apiVersion: v1
 kind: Service
