@@ -108,7 +108,9 @@ package struct DaemonLimits: Sendable, Equatable {
     package var retryPause = Span.milliseconds(30)
     /// How often an exec or log request asks a kubelet that is still starting.
     package var streamEvaluationsMax: Int = 300
-    /// How often a verb is evaluated again after a conflict, as often as Kubernetes tries a patch.
+    /// The pause between two writes in a ``WriteQueues``, in which other servers' clients can win.
+    package var turnPause: Span = .milliseconds(5)
+    /// How often a write outside of such a queue is evaluated again after a conflict.
     package var evaluationsMax = 6
     /// How often a watch that asked for them gets a bookmark.
     package var bookmarkInterval = Span.seconds(60)

@@ -87,6 +87,9 @@ extension NodeRole {
             (.pausing, .synchronization), (.pausing, .workerRead):
             node.pending.setPhase(number, .awaitingReadIndex)
             requestReadIndex(number, at: now)
+        case (.awaitingTurn, _):
+            let pause: Span = node.configuration.limits.turnPause
+            node.pending.setPhase(number, .pausing, attention: now + pause)
         case (.pausing, _), (.awaitingRevision, _): evaluate(number, at: now, into: &out)
         default: node.pending.setPhase(number, entry.phase)
         }

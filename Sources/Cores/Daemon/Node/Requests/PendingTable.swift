@@ -47,6 +47,8 @@ struct PendingTable: Sendable {
         case scanning
         /// Webhooks are asked what they think of the write.
         case awaitingWebhooks
+        /// Other clients' writes of the same object come first.
+        case awaitingTurn
         /// A server evaluates it for this worker, or nobody can.
         case awaitingServer
     }
@@ -93,6 +95,7 @@ struct PendingTable: Sendable {
     /// What webhooks have said of writes.
     private var answers: [Ticket: WebhookAnswers] = [:]
     private var deletions: [Ticket: Deletion] = [:]
+    private var queues: WriteQueues = WriteQueues()
     /// The time of the last step in which the loop evaluated for clients, and how often it did.
     private var stepWork: (instant: Instant, count: Int) = (.zero, 0)
     /// Numbers that wait for an index or a revision, in order of their arrival.
@@ -180,6 +183,21 @@ struct PendingTable: Sendable {
 
     func deletedThrough(for number: Ticket) -> Key? { deletions[number]?.committedThrough }
 
+    mutating func noteConflict(of number: Ticket, at key: Key) {
+        if case .client = entries[number]?.origin { queues.noteConflict(of: number, at: key) }
+    }
+
+    /// Whether a write may be proposed now. One that has a place in a queue is tried until its time
+    /// is over, as in Kubernetes.
+    mutating func takeTurn(_ number: Ticket, for operations: [Operation]) -> Bool {
+        guard !queues.isEmpty, case .client = entries[number]?.origin,
+            let position = queues.join(number, changing: operations)
+        else { return true }
+        entries[number]?.evaluations = 0
+        if position > 0 { setPhase(number, .awaitingTurn) }
+        return position == 0
+    }
+
     /// Counts a write or a replay that the loop is about to evaluate; false when this step has had
     /// its share of them.
     mutating func mayWork(at now: Instant, countMax: Int) -> Bool {
@@ -195,6 +213,7 @@ struct PendingTable: Sendable {
         if !deletions.isEmpty { deletions[number] = nil }
         forget(number, entry.phase)
         deadlines.cancel(number)
+        if !queues.isEmpty, let next = queues.leave(number) { deadlines.schedule(next, at: .zero) }
         if case .client(let client, _) = entry.origin {
             byClient[client] = nil
             noteFinished(client)
@@ -250,7 +269,9 @@ struct PendingTable: Sendable {
         switch phase {
         case .awaitingIndex, .awaitingRevision: waitingReads.append(number)
         case .committing(let proposal): bySequence[proposal.sequence] = number
-        case .awaitingReadIndex, .pausing, .scanning, .awaitingWebhooks, .awaitingServer: break
+        case .awaitingReadIndex, .pausing, .scanning, .awaitingWebhooks, .awaitingTurn,
+            .awaitingServer:
+            break
         }
     }
 
@@ -258,7 +279,9 @@ struct PendingTable: Sendable {
         switch phase {
         case .awaitingIndex, .awaitingRevision: waitingReads.removeAll { $0 == number }
         case .committing(let proposal): bySequence[proposal.sequence] = nil
-        case .awaitingReadIndex, .pausing, .scanning, .awaitingWebhooks, .awaitingServer: break
+        case .awaitingReadIndex, .pausing, .scanning, .awaitingWebhooks, .awaitingTurn,
+            .awaitingServer:
+            break
         }
     }
 }

@@ -248,6 +248,7 @@ extension ServerCore {
         _ number: Ticket, preconditions: [Precondition], operations: [Operation],
         _ response: PendingResponse?, at now: Instant
     ) {
+        guard node.pending.takeTurn(number, for: operations) else { return }
         let phase = propose(body: Transaction.body(preconditions, operations), response)
         node.pending.setPhase(number, phase, attention: now + configuration.limits.proposalRepeat)
     }
@@ -322,7 +323,8 @@ extension ServerCore {
             case .barrier, .call, .synchronization, .bootstrap, .token, .workerRead:
                 node.pending.remove(number)
             }
-        case .conflict:
+        case .conflict(let key):
+            node.pending.noteConflict(of: number, at: key)
             evaluate(number, at: now, into: &out)
         case .duplicate:
             fail(number, .timedOut, at: now, into: &out)
