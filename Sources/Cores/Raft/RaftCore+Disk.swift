@@ -31,7 +31,7 @@ extension RaftCore {
         sendAppend(at: now, position: position, isEmptyAllowed: false, into: &out)
     }
 
-    /// Each attempt encodes the whole log on Raft's thread, so a long one is tried less often.
+    /// Each attempt encodes the whole log, so a long one is tried less often.
     var rewritePause: Span { .seconds(2 + Int64(log.byteCount >> 25)) }
 
     mutating func rewriteLogIfDue(at now: Instant, into out: inout Outbox<RaftEffect>) {

@@ -53,9 +53,10 @@ extension RaftCore {
     /// Drops the entries that a snapshot stands for, but for the last ones and those that a member
     /// that answers still needs, as far as the limits go.
     private mutating func compact(to index: UInt64, at now: Instant) {
-        let kept = UInt64(limits.entriesKeptBehindSnapshot)
-        guard index > kept else { return }
-        var base = index - kept
+        let needless: UInt64 = max(
+            index - min(index, UInt64(limits.entriesKeptBehindSnapshot)),
+            log.index(keepingBytes: limits.bytesKeptBehindSnapshot, behind: index))
+        var base = needless
         for peer in peers where now - peer.lastHeard < configuration.electionTimeoutMax {
             if case .snapshot(let outgoing) = peer.state {
                 base = min(base, outgoing.metadata.index)
@@ -64,7 +65,7 @@ extension RaftCore {
             }
         }
         let floor = log.index(keepingBytes: limits.bytesKeptForMembersMax, behind: index)
-        log.compact(to: max(base, min(floor, index - kept)))
+        log.compact(to: max(base, min(floor, needless)))
     }
 
     // MARK: Sending

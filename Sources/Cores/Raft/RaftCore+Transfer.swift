@@ -74,14 +74,19 @@ extension RaftCore {
         return now - since >= configuration.diskSlowMax
     }
 
+    /// From when on the disk's load no longer excuses the oldest open write.
+    var writeDueAt: Instant? {
+        durability.oldestWriteStartedAt.map {
+            $0 + (isSavingSnapshot ? RaftDiskLoad.patienceMax : durability.oldestWritePatience)
+        }
+    }
+
     /// Hands over when the disk has stalled, or when it is slow while the others are not: the
     /// log goes on with the disks of a majority, which need not include this one.
     mutating func watchDisk(at now: Instant, into out: inout Outbox<RaftEffect>) {
-        guard transfer == nil, let start = durability.oldestWriteStartedAt,
+        guard transfer == nil, let since = writeDueAt,
             let lastIndex = durability.oldestWriteLastIndex
         else { return }
-        let since: Instant =
-            start + (isSavingSnapshot ? RaftDiskLoad.patienceMax : durability.oldestWritePatience)
         guard now >= since + configuration.diskSlowMax else { return }
         let isStalled = now - since >= configuration.diskStallMax
         let isOvertaken = lastIndex > durability.durableIndex && commitIndex >= lastIndex

@@ -49,6 +49,8 @@ package struct RaftLimits: Equatable, Sendable {
     /// Entries kept in memory behind a snapshot, so that a follower that is a little behind
     /// gets entries instead of the snapshot.
     package var entriesKeptBehindSnapshot = 1_024
+    /// Bytes of those entries; beyond it fewer are kept.
+    package var bytesKeptBehindSnapshot: Int = 16 << 20
     /// Rounds of catching up that a learner may take too long for, before it is marked as one
     /// that cannot follow. It keeps trying, and is not promoted before a round is fast.
     package var catchUpRoundsMax = 10

@@ -11,8 +11,8 @@ package struct RaftStatus: Sendable {
     package let lastIndex: UInt64
     package let commitIndex: UInt64
     package let hasDiskFailed: Bool
-    /// Since when the disk has owed a response.
-    package let writeStartedAt: Instant?
+    /// Since when the disk has owed a response, with an allowance for its load.
+    package let writeDueAt: Instant?
 }
 
 /// What a leader knew of its members and workers at one instant. However late it is read, it shows
@@ -43,7 +43,7 @@ extension RaftCore {
         RaftStatus(
             role: role, leader: leader, term: term, membership: membership,
             isOnlyVoter: isOnlyVoter, lastIndex: lastIndex, commitIndex: commitIndex,
-            hasDiskFailed: hasDiskFailed, writeStartedAt: durability.oldestWriteStartedAt)
+            hasDiskFailed: hasDiskFailed, writeDueAt: writeDueAt)
     }
 
     package func survey(at now: Instant) -> RaftSurvey {

@@ -73,7 +73,7 @@ extension DaemonShell {
                     fix: "free space or repair the disk; the daemon retries by itself")
             ]
         }
-        guard let start = raft.writeStartedAt, Instant.now - start > .seconds(3) else { return [] }
+        guard let due = raft.writeDueAt, Instant.now - due > .seconds(3) else { return [] }
         return [HostProblem("the disk of the WAL is stalled", fix: "see dmesg and the disk's load")]
     }
 

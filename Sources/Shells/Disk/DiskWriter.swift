@@ -12,14 +12,27 @@ package final class DiskWriter: Sendable {
     package struct Batch: Sendable {
         /// Names the batch in its answer.
         package var sequence: UInt64
-        package var records: [[UInt8]]
+        let byteCount: Int
+        /// Called on the writer's thread.
+        let records: @Sendable () -> [[UInt8]]
         /// The records are the whole log from now on, and everything before may be deleted.
         package var replacesLog: Bool
 
-        package init(sequence: UInt64, records: [[UInt8]], replacesLog: Bool = false) {
+        init(
+            sequence: UInt64, byteCount: Int, replacesLog: Bool,
+            records: @escaping @Sendable () -> [[UInt8]]
+        ) {
             self.sequence = sequence
+            self.byteCount = byteCount
             self.records = records
             self.replacesLog = replacesLog
+        }
+
+        package init(sequence: UInt64, records: [[UInt8]], replacesLog: Bool = false) {
+            let byteCount: Int = records.reduce(0) { $0 + $1.count }
+            self.init(sequence: sequence, byteCount: byteCount, replacesLog: replacesLog) {
+                records
+            }
         }
     }
 
@@ -37,7 +50,7 @@ package final class DiskWriter: Sendable {
     /// The default of `waitingBytesMax`.
     package static let waitingBytesMax = 268_435_456
 
-    private let thread = DispatchQueue(label: "podmesh.disk", qos: .userInitiated)
+    private let thread = DispatchQueue(label: "podmesh.disk")
     private let queue = Mutex(Queue())
     /// Locked only by the writer's thread, so nobody ever waits for it.
     private let log: Mutex<WriteAheadLog>
@@ -60,7 +73,7 @@ package final class DiskWriter: Sendable {
         let mustStart = queue.withLock { queue in
             // What replaces the log is as long as the log is, which tells nothing of the device.
             if !batch.replacesLog {
-                for record in batch.records { queue.bytes += record.count }
+                queue.bytes += batch.byteCount
             } else if queue.failure != nil {
                 (queue.failure, queue.batches, queue.bytes) = (nil, [], 0)
             }
@@ -79,7 +92,8 @@ package final class DiskWriter: Sendable {
             defer { queue.isDraining = true }
             return !queue.isDraining
         }
-        if mustStart { thread.async { self.drain() } }
+        // A leader whose writes are late hands over.
+        if mustStart { thread.async { ThreadPriority.liveness.during(self.drain) } }
     }
 
     /// Seals with the newest of these keys from now on, and writes the whole log anew with it. What
@@ -134,9 +148,9 @@ package final class DiskWriter: Sendable {
             do throws(ShellError) {
                 for batch in batches {
                     if batch.replacesLog {
-                        try log.replace(with: batch.records)
+                        try log.replace(with: batch.records())
                     } else {
-                        log.append(batch.records)
+                        log.append(batch.records())
                     }
                 }
                 try log.sync()

@@ -125,13 +125,15 @@ package final class LogDirectory: Sendable {
         listener.withLockedValue { $0.report = report }
     }
 
-    /// Hands records to the disk's thread and returns at once.
+    /// Hands records to the disk's thread and returns at once. That also encodes them, because a
+    /// checkpoint can hold hundreds of megabytes.
     package func persist(_ persist: RaftPersist) {
         writer.submit(
             DiskWriter.Batch(
                 sequence: persist.persistence.sequence,
-                records: persist.records.map { $0.encoded() },
-                replacesLog: persist.checkpoint != nil))
+                byteCount: persist.entries.reduce(0) { $0 + $1.byteCount },
+                replacesLog: persist.checkpoint != nil,
+                records: { persist.records.map { $0.encoded() } }))
     }
 
     /// Seals with the newest of these keys from now on, and writes the log and the snapshot anew

@@ -280,6 +280,22 @@ import Testing
         }
     }
 
+    @Test func `few large entries are kept behind a snapshot`() {
+        var subject = Subject(term: 1, logTerms: [1, 1])
+        subject.win()
+        let command = [UInt8](repeating: 9, count: 1 << 20)
+        for index in 5..<105 as Range<UInt64> {
+            _ = subject.give(.propose(Ticket(index), command))
+            _ = subject.sync()
+            for peer in [Names.b, Names.c] {
+                _ = subject.hear(peer, .appendResponse(term: 2, match: index))
+            }
+        }
+        let saved = RaftSnapshotMetadata(index: 104, term: 2, membership: Names.three)
+        _ = subject.give(.snapshotSaved(saved))
+        #expect(subject.core.firstIndex == 90)
+    }
+
     @Test("a newest snapshot that cannot be read is written anew")
     func damagedAtRest() {
         var subject = compactedLeader()
