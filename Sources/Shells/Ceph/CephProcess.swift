@@ -71,7 +71,7 @@ struct CephProcess: Sendable {
         }
         try await onThreadOfItsOwn {
             Self.becomeIOFlusher()
-            dropPriority()
+            ThreadPriority.host.apply()
             try CephFiles.makeRunDirectory()
             let record: File = try File(opening: pidFile, O_WRONLY | O_CREAT | O_TRUNC)
             // Debian builds Ceph without tcmalloc, and glibc's arenas would waste much memory.

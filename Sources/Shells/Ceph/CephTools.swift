@@ -1,12 +1,8 @@
 package import Base
 import ClusterSetup
-import Glibc
 import HostSystem
 import Objects
 import ReplicatedStorage
-
-/// For a thread whose children must not inherit the daemon's priority.
-func dropPriority() { setpriority(.init(PRIO_PROCESS.rawValue), 0, 0) }
 
 /// Runs a program without holding up a task's thread.
 @discardableResult
@@ -14,7 +10,7 @@ package func execute(_ words: [String], input: String = "", limit: Span = .secon
     async throws -> String
 {
     try await onThreadOfItsOwn {
-        dropPriority()
+        ThreadPriority.host.apply()
         return try SystemCommand.run(words[0], Array(words.dropFirst()), input: input, limit: limit)
     }
 }

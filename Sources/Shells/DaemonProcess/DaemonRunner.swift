@@ -202,7 +202,7 @@ package struct DaemonRunner: Sendable {
         let liveness: LivenessShell = LivenessShell(
             cores.liveness, limits: settings.limits.liveness, configuration: configuration,
             sealer: sealer, log: log.directory,
-            eventLoop: makeLoop(niceness: 2 * configuration.niceness), logger: logger)
+            eventLoop: makeLoop(.liveness), logger: logger)
         log.directory.onPersisted(liveness.didPersist)
         return DaemonShell(
             configuration: configuration,
@@ -215,12 +215,12 @@ package struct DaemonRunner: Sendable {
             network: MachineNetwork(
                 configuration: configuration, wireGuardKey: identity.wireGuardKey, health: health,
                 pluginDirectory: RuntimeSettings.installedPluginDirectory, logger: logger),
-            eventLoop: makeLoop(niceness: 3 * configuration.niceness / 2), logger: logger)
+            eventLoop: makeLoop(.stateLoop), logger: logger)
     }
 
-    private func makeLoop(niceness: Int) -> any EventLoop {
+    private func makeLoop(_ priority: ThreadPriority) -> any EventLoop {
         let loop: any EventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
-        loop.execute { ProcessPriority.raiseThread(to: niceness) }
+        loop.execute { priority.apply() }
         return loop
     }
 

@@ -29,7 +29,8 @@ enum HeapTrimmer {
                 return trim(afterCPU: due, periodsLeft: periodsLeft - 1)
             }
             let start: Span = cpuTime(CLOCK_THREAD_CPUTIME_ID)
-            malloc_trim(0)
+            // It holds the locks of all arenas in turn, also of the liveness thread's.
+            _ = ThreadPriority.liveness.during { malloc_trim(0) }
             let cost: Span = cpuTime(CLOCK_THREAD_CPUTIME_ID) - start
             let work: Span = max(workMin, Span(nanoseconds: cost.nanoseconds * workPerTrim))
             trim(afterCPU: cpuTime(CLOCK_PROCESS_CPUTIME_ID) + work)

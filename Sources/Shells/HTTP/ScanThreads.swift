@@ -27,6 +27,8 @@ package enum ScanThreads {
         // The pool runs this once for each job, but the queue chooses which.
         threads.submit { _ in
             guard let (job, client) = queue.withLockedValue({ $0.next() }) else { return }
+            // The state loop may have started the pool, which then has inherited its priority.
+            ThreadPriority.daemon.apply()
             let start: Instant = .now
             job()
             let time: Span = Instant.now - start

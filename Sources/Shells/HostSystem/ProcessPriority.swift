@@ -1,6 +1,7 @@
 import Base
 import Glibc
 package import Logging
+import Synchronization
 
 /// Keeps CPU and memory for the daemon when Pods or the container runtime want all of them. A
 /// starved daemon misses probes and heartbeats, and its node is taken for failed.
@@ -9,8 +10,6 @@ package enum ProcessPriority {
     private static let oomScoreAdjustment: Int = -999
     /// `MCL_ONFAULT` (mlockall(2)): lock pages only once they are touched.
     private static let lockOnFault: Int32 = 4
-    /// `PRIO_PROCESS` names one thread on Linux (setpriority(2)).
-    private static let threadScope: __priority_which_t = .init(PRIO_PROCESS.rawValue)
 
     /// Does as much as the daemon's capabilities allow, and logs the rest.
     ///
@@ -28,18 +27,10 @@ package enum ProcessPriority {
         attempt("locked memory", lockMemory)
     }
 
-    /// Gives the calling thread a priority above the daemon's. A hundred Pods that stop at once are
-    /// a hundred runnable processes, and they outweigh nice -10.
-    package static func raiseThread(to niceness: Int) {
-        guard niceness < 0 else { return }
-        // The kernel clamps the value, and `raise` has logged a missing capability.
-        setpriority(threadScope, 0, Int32(niceness))
-    }
-
-    /// On Linux each thread has its own; new threads and child processes inherit it.
     private static func renice(to niceness: Int) throws {
+        ThreadPriority.daemonNiceness.store(niceness, ordering: .relaxed)
         for thread in try FileTree.entries(of: "/proc/self/task").compactMap({ id_t($0) }) {
-            guard setpriority(threadScope, thread, Int32(niceness)) == 0 || errno == ESRCH else {
+            guard ThreadPriority.set(niceness, of: thread) || errno == ESRCH else {
                 throw SystemError("set the nice value")
             }
         }

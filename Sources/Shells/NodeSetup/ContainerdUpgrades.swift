@@ -66,7 +66,7 @@ package struct ContainerdUpgrades {
             _ = try ProxyEnvironment(lastValidOf: node)
             logger.info("restarting containerd, whose program has been replaced")
             // Without systemd, the containers would inherit the daemon's priority from this thread.
-            setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
+            ThreadPriority.host.apply()
             try services.restartRuntime()
             settled = installed
         } catch {

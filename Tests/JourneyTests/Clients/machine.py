@@ -39,6 +39,13 @@ def a_machine_that_is_set_up():
 
 
 @check
+def no_thread_of_the_daemon_can_starve():
+    threads = MACHINE.run("ps -L -o nice= -p $(pgrep --oldest --full '^podmesh run')")
+    values = sorted({int(value) for value in threads.split()})
+    expect(values == [-20, -15, -10], values)
+
+
+@check
 def static_pods_follow_their_manifests():
     for name, path in [("filed", "/var/lib/podmesh/manifests/pod.yaml"), ("fetched", SERVED)]:
         mirror = f"{name}-{MACHINE.name}"

@@ -136,7 +136,7 @@ struct VolumeInstant: Sendable {
         let done: DispatchSemaphore = DispatchSemaphore(value: 0)
         try startThread {
             let outcome: Result<SavedBackup, any Error> = Result {
-                setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
+                ThreadPriority.host.apply()
                 guard unshare(newMounts) == 0,
                     mount(nil, "/", nil, UInt(MS_REC | MS_SLAVE), nil) == 0
                 else { throw SystemError("create a mount namespace") }

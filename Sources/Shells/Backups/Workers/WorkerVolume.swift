@@ -29,7 +29,7 @@ struct WorkerVolume: Sendable {
         -> VolumeLink
     {
         // The worker decides how busy this thread is, so it must not have the daemon's priority.
-        setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
+        ThreadPriority.host.apply()
         return try VolumeLink.open(
             VolumeRequest(operation, volume), on: worker, as: "worker", through: socketPath,
             TransferPatience(silence: TransferPatience.silenceMax + extraTime), supervisor)

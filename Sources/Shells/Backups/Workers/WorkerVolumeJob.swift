@@ -81,7 +81,7 @@ struct WorkerVolumeJob: Sendable {
 
     /// Returns once the archive is on the disk, and the server has agreed to go on.
     private func receive(into directory: String, _ options: [String]) throws {
-        setpriority(.init(PRIO_PROCESS.rawValue), 0, 0)
+        ThreadPriority.host.apply()
         try Folder.make(directory)
         chmod(directory, 0o777)
         try Tar(
