@@ -91,7 +91,9 @@ extension BackupCommand {
         mutating func validate() throws {
             if let subject, !StoredBackup.isID(subject) {
                 guard claim.pvc == nil, subject.containsBytes("/") else {
-                    throw ValidationError("give one PVC as NAMESPACE/NAME, or a backup's ID")
+                    throw ValidationError(
+                        "give one PVC as NAMESPACE/NAME, or a backup's ID; --namespace and "
+                            + "--cluster restore from the backups named \"cluster\"")
                 }
                 (claim.pvc, self.subject) = (subject, nil)
                 try claim.validate()

@@ -47,6 +47,21 @@ import Testing
             rejection { _ = try [found, found].identified(by: first.shortID) }.contains("several"))
     }
 
+    @Test mutating func `the ID of the cluster's backup brings the PVCs of its run`() throws {
+        let known = Set(world.backups.map(\.id))
+        world.settle(afterHours: 24)
+        let run = world.backups.filter { !known.contains($0.id) }
+        world.settle(afterHours: 24)
+        let origin = try #require(run.last { $0.label.title == BackupLabel.clusterTitle })
+        let choice = BackupChoice(origin)
+        let sources = RestoreSources(
+            choice.accompanying(world.backups), origin, world.objects.ledger,
+            until: choice.dataLimit)
+        let found = ["files", "photos", "db"].compactMap { sources.backup(of: world.claim($0)) }
+        #expect(found.count == 3 && found.allSatisfy(run.contains))
+        #expect(found.contains { $0.time.seconds > origin.time.seconds })
+    }
+
     @Test mutating func `a time chooses the backup, and a deleted PVC comes back on its node`()
         throws
     {
@@ -65,6 +80,15 @@ import Testing
         let claim = world.claim("files")
         #expect(world.data[claim.uid] == "files 2" && claim.restoreHold == nil)
         #expect(world.objects.claims[claim.uid]?.volume?.homeNode == "b")
+    }
+
+    @Test mutating func `a new PVC avoids cordoned nodes`() throws {
+        for name in ["b", "c"] {
+            world.apply(.patch(ObjectKey(.nodes, name: name), ["spec": ["unschedulable": true]]))
+        }
+        try world.restore("files", as: "copy")
+        world.settle()
+        #expect(world.objects.claims[world.claim("copy").uid]?.volume?.homeNode == "a")
     }
 
     @Test func `a copy keeps only the annotation that lets Pods mount it`() throws {

@@ -17,9 +17,29 @@ package struct BackupChoice: Sendable {
         (self.series, self.limit) = (series, limit)
     }
 
-    /// That backup, and what goes with it as of its time.
     package init(_ backup: StoredBackup) {
         (series, limit, id) = (backup.label.series, backup.time, backup.id)
+    }
+
+    /// The limit for the PVCs that go with a backup of the cluster, among ``accompanying(_:)``.
+    package var dataLimit: WallTime? { id == nil ? limit : nil }
+
+    /// If an ID has chosen a backup of the cluster, each PVC's backups end with the one nearest to
+    /// it. That of the same run begins a little earlier or later.
+    package func accompanying(_ all: [StoredBackup]) -> [StoredBackup] {
+        guard id != nil, let time = limit else { return all }
+        func distance(_ other: WallTime) -> Span { max(other, time) - min(other, time) }
+        let nearest: [String: WallTime] = Dictionary(
+            all.filter { $0.label.series == series }.map { ($0.label.title, $0.time) }
+        ) { distance($0) <= distance($1) ? $0 : $1 }
+        return all.filter { $0.time <= max(time, nearest[$0.label.title] ?? time) }
+    }
+
+    /// With which another command chooses the same.
+    package var options: String {
+        if let id { return " --at \(id.prefix(8))" }
+        return (series.map { " --series \($0)" } ?? "")
+            + (limit.map { " --at \($0.rfc3339)" } ?? "")
     }
 
     /// For an error that says that there is none.
@@ -50,7 +70,7 @@ package struct RestoreRequest: Sendable {
 
     /// - Parameters:
     ///   - source: the PVC that was backed up.
-    ///   - node: gets a new local PVC if the backup's own node is not Ready.
+    ///   - node: gets a new local PVC if the backup's own node is not Ready, or is cordoned.
     package init(
         _ source: ObjectKey, as name: String?, _ choice: BackupChoice, from all: [StoredBackup],
         _ objects: BackupObjects, classes: [StorageClass], on node: String
@@ -79,8 +99,11 @@ package struct RestoreRequest: Sendable {
         let storage: StorageClass? = classes.first { $0.name == wanted }
         let isReplicated: Bool =
             existing?.volume.map { $0.image != nil } ?? storage?.isReplicated ?? false
-        let isHomeReady: Bool = objects.node(named: backup.label.node)?.isReady == true
-        home = isReplicated ? "" : isHomeReady ? backup.label.node : node
+        let ready: [Node] =
+            ([backup.label.node, node].compactMap(objects.node(named:))
+            + objects.nodes).filter(\.isReady)
+        home =
+            isReplicated ? "" : (ready.first { !$0.isUnschedulable } ?? ready.first)?.name ?? node
 
         let advice: String = "delete the PVC, or restore into another with --as"
         if existing?.volume == nil, !isReplicated, storage?.isLocal != true {

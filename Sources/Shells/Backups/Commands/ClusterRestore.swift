@@ -64,8 +64,8 @@ package struct ClusterRestore: Sendable {
         objects.ledger = snapshot[BackupLedger.key]?.parseObject().map(BackupLedger.init)
         objects.readClaims(snapshot)
         var plan: ClusterRestorePlan = ClusterRestorePlan(
-            objects, attachments: snapshot.all(), origin: origin, backups: backups,
-            until: choice.limit,
+            objects, attachments: snapshot.all(), origin: origin,
+            backups: choice.accompanying(backups), until: choice.dataLimit,
             repository: restic.location, uid: UUID().uuidString.lowercased(),
             isRehearsal: isRehearsal, at: .now)
         let settings: ClusterSettings = ClusterSettings(

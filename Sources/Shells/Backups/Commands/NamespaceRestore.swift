@@ -43,8 +43,9 @@ package struct NamespaceRestore {
         if choice.series == nil, let ledger = objects.ledger { all = ledger.withoutClones(all) }
         let (origin, snapshot): (StoredBackup, Snapshot) = try await find(all, choice, objects)
         let sources: RestoreSources = RestoreSources(
-            all, origin, snapshot[BackupLedger.key]?.parseObject().map(BackupLedger.init),
-            until: choice.limit)
+            choice.accompanying(all), origin,
+            snapshot[BackupLedger.key]?.parseObject().map(BackupLedger.init),
+            until: choice.dataLimit)
         let saved: [Item] = items(in: snapshot)
         let whole: NamespaceRestorePlan = NamespaceRestorePlan(saved)
         let named: [Item]? = references.isEmpty ? nil : try whole.items(named: references)
@@ -68,13 +69,10 @@ package struct NamespaceRestore {
         if named == nil {
             lines += sources.lines(besides: Set(claims.map(\.title)), in: namespace.name)
         }
-        let options: String =
-            (choice.series.map { " --series \($0)" } ?? "")
-            + (choice.limit.map { " --at \($0.rfc3339)" } ?? "")
         administration.say(
             "Namespace \(namespace.name) had \(whole.items.count) objects at \(origin.time.rfc3339)"
                 + (named == nil ? ". " : ", and you have named \(references.count). ")
-                + selection.text(namespace: namespace.name, options: options)
+                + selection.text(namespace: namespace.name, options: choice.options)
                 + (lines.isEmpty ? "" : "\nThe data of its PVCs:")
                 + lines.map { "\n    \($0)" }.joined())
         try confirm()
