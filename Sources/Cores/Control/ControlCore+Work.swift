@@ -58,6 +58,10 @@ extension ControlCore {
             if let pause = deadlines[item], pause > now, refusals[item] != nil {
                 continue
             }
+            if !rests.isEmpty, let end = rests[item], end > now {
+                deadlines.schedule(item, at: end)
+                continue
+            }
             let before = flights.count
             reconcile(item, now, &out)
             writes.send(into: &out)
@@ -84,6 +88,7 @@ extension ControlCore {
         }
         if item.controller == .quota { state.beginTally(of: item.key) }
         let result = item.controller.implementation.reconcile(item.key, in: state, context)
+        if result.rest != nil || !rests.isEmpty { rests[item] = result.rest.map { now + $0 } }
         if item.controller == .scheduler {
             roomWaiters.remove(item.key)
             if result.lacksRoom, let pod = state.pod(item.key) { roomWaiters.insert(pod) }

@@ -43,6 +43,8 @@ package struct ControlCore: Sendable {
     /// Items to look at again later, and refused ones in their pause.
     var deadlines = DeadlineQueue<WorkItem>()
     var refusals: [WorkItem: Refusals] = [:]
+    /// The ends of ``Reconciliation/rest``.
+    var rests: [WorkItem: Instant] = [:]
     var events = EventMemory()
     var eventNames = EventNames()
     /// The warning Events that this node has recorded, by their reason; for a metric.
@@ -241,6 +243,7 @@ package struct ControlCore: Sendable {
         blocked = []
         deadlines = DeadlineQueue()
         refusals = [:]
+        rests = [:]
         events = EventMemory()
         reports = Self.reports(configuration)
         autoscaling = AutoscalerMemory()

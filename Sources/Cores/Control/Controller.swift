@@ -103,6 +103,8 @@ package struct Reconciliation: Sendable, Equatable {
     package var events: [EventDraft] = []
     /// Look at the key again after this time even when nothing changes.
     package var requeueAfter: Span?
+    /// Changes within this time are looked at together at its end.
+    var rest: Span?
     /// Why something wanted is not done.
     package var explanation: String?
     /// All that is written tells people why something is not done, so it may wait for its turn.

@@ -34,6 +34,8 @@ package enum ConnectionResetController: Controller {
         // Waiting for the Node's condition keeps this write from conflicting with its taint.
         if state.isMachineLost(key.name), node.readiness == "Unknown" {
             verdict = self.verdict(on: node, in: state, context, &result)
+            // Each change of a replacement would otherwise review all of the node's Pods.
+            result.rest = .milliseconds(Int64(state.ledger(key.name).pods.count))
         }
         if let patch = verdict.patch(of: node) {
             result.propose(.patch(key, patch), why: "other nodes reset connections by it")
