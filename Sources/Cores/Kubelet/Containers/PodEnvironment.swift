@@ -28,10 +28,10 @@ struct PodSources {
             all.map { ($0["metadata"]?["name"]?.string ?? "", $0) }, uniquingKeysWith: { $1 })
     }
 
-    /// Whether all that was asked for has been answered.
-    /// Those that are being deleted.
+    /// The namespaces that are being deleted.
     var endingNamespaces: Set<String> = []
 
+    /// Whether all that was asked for has been answered.
     func knows(_ needs: PodNeeds) -> Bool {
         needs.documents.allSatisfy { documents[$0] != nil }
             && needs.serviceNamespaces.allSatisfy { services[$0] != nil }
