@@ -29,7 +29,9 @@ bench_replicated() {
     in_machine machine-1 rbd --conf /var/lib/podmesh/ceph/ceph.conf create --size 128M bystander
     start_writer
     expose_at_30000 db 5432
-    sed 's/Name: loop/Name: replicated/' "$storage/database.yaml" | kubectl apply --filename - >&2
+    sed 's/Name: loop/Name: replicated/
+        /^ *env:/{p; s/env:.*/readinessProbe: {tcpSocket: {port: 5432}}/}' \
+        "$storage/database.yaml" | kubectl apply --filename - >&2
     await "the first commit" test -s "$state/commits"
     for run in $(seq "$runs"); do
         choose_victim "$run"
