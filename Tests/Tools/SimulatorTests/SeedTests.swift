@@ -12,7 +12,9 @@ import Testing
     #endif
 
     @Test func `whatever a storm brings, nothing is lost, and the cluster comes to rest`() async {
-        let tasks = Self.seeds.map { SimulationTask(seed: $0, length: .storm, machines: 3) }
+        // Few seeds fail a guard while its node has a fenced Pod.
+        let seeds = Array(Self.seeds) + [119]
+        let tasks = seeds.map { SimulationTask(seed: $0, length: .storm, machines: 3) }
         let coverage = await Self.run(tasks)
         #if !DEBUG
             #expect(coverage.missing == [], "the fixed seeds must hit every kind of trouble")
