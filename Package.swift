@@ -110,6 +110,7 @@ let cores: [Target] = [
     library("Kubelet", uses: ["Leases", "Objects"]),
     library("ReplicatedStorage", uses: ["StoreViews"], with: [unoptimized]),
     library("BackupPlan", uses: ["ReplicatedStorage"], with: [unoptimized]),
+    library("ImagePlan", uses: ["StoreViews"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
     library("PodRoutes", uses: ["Objects"]),
     library("Identity", uses: ["Gossip", "Objects", "Store"]),
@@ -137,6 +138,7 @@ let cores: [Target] = [
     tests("Kubelet", uses: ["Kubelet"]),
     tests("ReplicatedStorage", uses: ["ReplicatedStorage"], exclude: ["Fixtures"]),
     tests("BackupPlan", uses: ["BackupPlan"]),
+    tests("ImagePlan", uses: ["ImagePlan"]),
     tests("Services", uses: ["Services"]),
     tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("FieldName", uses: ["APIResources"]),
@@ -155,8 +157,8 @@ let shells: [Target] = [
     library(
         "ContainerRuntime",
         uses: [
-            "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostFacts", "OutboundHTTP",
-            "SwiftProtobuf",
+            "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostFacts", "ImagePlan",
+            "OutboundHTTP", "SwiftProtobuf",
         ], exclude: ["Protocol"]),
     library("PKI", uses: ["APIServer", "Crypto", "Disk", "Identity", "NIOSSL", "X509"]),
     library("NodeMetrics", uses: ["APIServer", "HostFacts", "Raft"]),
@@ -171,8 +173,9 @@ let shells: [Target] = [
     library(
         "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork"], with: [unoptimized]),
     library("Backups", uses: ["BackupPlan", "Ceph"], with: [unoptimized]),
+    library("Images", uses: ["Backups"], with: [unoptimized]),
     library(
-        "DaemonProcess", uses: ["AddOns", "Backups", "CMalloc", "Daemon", "PeerTransport", "YAML"]),
+        "DaemonProcess", uses: ["AddOns", "CMalloc", "Daemon", "Images", "PeerTransport", "YAML"]),
     library("ClusterAdmin", uses: ["DaemonProcess"], with: [unoptimized]),
     library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
     library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),

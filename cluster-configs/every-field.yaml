@@ -151,6 +151,8 @@ kubelet:
     parallelPulls: 100
     # The share of the image disk for images that are pulled ahead of a failover; 0 turns that off.
     warmImagesPercent: 10
+    # Copy images from other nodes before asking their registry, and let other nodes copy them.
+    shareImages: true
     # Container log rotation: the size at which a log is rotated, and how many files are kept.
     logMegabytes: 10
     logFiles: 5

@@ -98,6 +98,10 @@ struct Cluster: Sendable {
     static let unsynced = Cluster(
         of: 2, in: "unsynced", networks: ["172.30.130"], option: "--installed", servers: 1,
         hasLoopDisks: true)
+    /// Three installed servers and a worker with such disks, for pushed and shared images.
+    static let imaged = Cluster(
+        of: 4, in: "imaged", networks: ["172.30.132"], option: "--installed", servers: 3,
+        hasLoopDisks: true)
     /// One node with such a disk, and the CSI test driver.
     static let unsyncedStorage = Cluster(
         of: 1, in: "unsynced-csi", networks: ["172.30.131"], hasLoopDisks: true)

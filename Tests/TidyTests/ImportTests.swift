@@ -10,13 +10,14 @@ import Testing
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
             "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire", "Leases", "Liveness",
+            "ImagePlan",
         ]
 
     private static let shells = [
         "HostSystem", "HostFacts", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk",
         "ContainerRuntime", "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork",
-        "ClusterSetup", "Ceph", "Backups", "DaemonProcess", "ClusterAdmin", "NodeSetup",
-        "Dashboard",
+        "ClusterSetup", "Ceph", "Backups", "Images", "DaemonProcess", "ClusterAdmin",
+        "NodeSetup", "Dashboard",
     ]
 
     private static let libraries = [
@@ -61,6 +62,7 @@ import Testing
         "StoreViews": objects + ["Store"],
         "ReplicatedStorage": objects + ["Store", "StoreViews"],
         "BackupPlan": objects + ["Store", "StoreViews", "ReplicatedStorage"],
+        "ImagePlan": objects + ["Store", "StoreViews"],
         "Services": ["Base", "Gossip"],
         "PodRoutes": objects,
         "Identity": objects + ["Gossip", "Store"],

@@ -28,6 +28,8 @@ package struct BackupLabel: Sendable, Equatable {
     /// In its place for an archive. Version 0.16 would erase a volume and then fail to unpack one,
     /// so it must not find it.
     package static let archiveMarker: String = "podmesh-archive"
+    /// In its place for the archive of pushed images.
+    package static let imagesMarker: String = "podmesh-images"
 
     /// `NAMESPACE/NAME` of a PVC, or ``clusterTitle``.
     package let title: String
@@ -66,6 +68,13 @@ package struct BackupLabel: Sendable, Equatable {
     package var tags: [String] {
         [isArchive ? Self.archiveMarker : Self.marker] + fields.map { "\($0)=\($1)" }.sorted()
     }
+
+    /// Those of the archive that holds these pushed images for the cluster's backup.
+    package func tags(ofImages digests: [String]) -> [String] {
+        [Self.imagesMarker, "series=\(series)", "order=\(order)"] + digests.map(Self.tag(ofImage:))
+    }
+
+    package static func tag(ofImage digest: String) -> String { "image=\(digest.suffix(16))" }
 
     package var series: String { fields["series"] ?? "" }
     var consistency: Consistency { Consistency(rawValue: fields["consistency"] ?? "") ?? .live }

@@ -79,11 +79,14 @@ package struct RepositoryListing: Sendable {
     package private(set) var backups: [StoredBackup]
     /// Receipts whose backups are gone.
     package let orphans: [StoredBackup]
+    /// The archives of pushed images. Each belongs to the cluster's backup of the same run.
+    package let imageArchives: [StoredBackup]
     /// restic's words about snapshots that it has skipped.
     package let unreadable: String?
 
     package init(_ entries: [JSON], unreadable: String? = nil) {
         self.unreadable = unreadable
+        imageArchives = entries.compactMap { StoredBackup($0, marker: BackupLabel.imagesMarker) }
         backups = entries.compactMap {
             StoredBackup($0) ?? StoredBackup($0, marker: BackupLabel.archiveMarker)
         }

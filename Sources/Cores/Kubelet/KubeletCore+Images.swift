@@ -98,6 +98,7 @@ extension KubeletCore {
                 guard let image = volume["image"]?["reference"]?.string else { continue }
                 used.insert(ImageReference.full(image))
             }
+            used.formUnion(pod.volumes.images.values.map(\.image))
             for container in pod.containers {
                 used.insert(container.spec.image)
                 for instance in [container.instance, container.previous] {

@@ -182,7 +182,7 @@ extension KubeletCore {
             operations[ticket] = PendingOperation(uid: uid, operation: operation)
             if operation.changesRuntime { relist.touch(uid) }
             queue.add(ticket, request, for: operation)
-            if case .pullImage(let image, _) = request {
+            if case .pullImage(let image, _, _) = request {
                 operations[ticket]?.image = image
                 let name: String = ImageReference.listed(image)
                 warmer.onPodPull(isPresent: node.images.contains { $0.isListed(as: name) }, at: now)
@@ -344,7 +344,7 @@ extension PodLifecycle {
     }
 
     mutating func onSourcesChanged(_ turn: inout PodTurn) {
-        needs = PodNeeds(pod, turn.sources)
+        needs = PodNeeds(pod, turn.sources, isStatic: isStatic)
         volumes.isStale = true
         volumes.retry.hasten()
         for index in containers.indices

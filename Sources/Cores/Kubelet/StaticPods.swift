@@ -144,7 +144,7 @@ package func staticPodFault(in manifest: JSON) -> String? {
     guard kind == "Pod" else { return "a static pod manifest is of kind \(kind), not Pod" }
     guard !pod.name.isEmpty else { return "a static pod has no name" }
     guard !pod.containers.isEmpty else { return "static pod \(pod.name) has no containers" }
-    let needs = PodNeeds(pod, volumes: pod.volumes)
+    let needs = PodNeeds(pod, volumes: pod.volumes, isStatic: true)
     guard needs.documents.isEmpty, needs.tokens.isEmpty else {
         return "static pod \(pod.name) may not reference API objects"
     }

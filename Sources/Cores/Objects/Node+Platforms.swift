@@ -27,3 +27,11 @@ extension Node {
         return lists == [:] ? .null : .string(lists.text)
     }
 }
+
+extension Node {
+    /// By a node's architecture, those of the images that it runs. An image that states none may
+    /// run anywhere.
+    package static let runnableArchitectures: [String: Set<String>] = [
+        "amd64": ["amd64", "x86_64", "386", ""], "arm64": ["arm64", "aarch64", "arm", ""],
+    ]
+}

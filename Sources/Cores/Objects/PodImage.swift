@@ -9,9 +9,12 @@ package struct PodImage: Sendable, Equatable {
     package let digest: String?
     /// False where it may not be pulled, or came from an archive.
     package let isPullable: Bool
+    /// What the name stands for instead, whatever the pull policy.
+    package var pushed: PushedImage?
 
     /// What a node must list for a successor of the Pod to start without the registry.
     package var reference: String {
+        if let pushed { return pushed.reference }
         guard pullPolicy == "Always", let digest else { return ImageReference.listed(name) }
         return "\(ImageReference.repository(name))@\(digest)"
     }

@@ -23,7 +23,7 @@ package struct VolumeAttachment: KubernetesObject {
     /// The name by which controller and kubelet find the attachment, the same as in Kubernetes.
     package static func name(driver: String, handle: String, node: String) -> String {
         let digest: [UInt8] = SHA2.digest256(Array((handle + driver + node).utf8))
-        return "csi-" + digest.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return "csi-" + digest.hexadecimal
     }
 
     /// The same of a volume as a Node lists it; nil for one that is no CSI volume.

@@ -17,15 +17,18 @@ package struct BackupHost: Sendable {
     let currentState: @Sendable () async throws -> State
     /// Records a Warning Event on the Node.
     let warn: @Sendable (_ message: String) -> Void
+    /// Returns once this server has a sound copy of a pushed image.
+    let secureImage: @Sendable (_ digest: String) async throws -> Void
 
     package init(
         _ logger: Logger, _ runtime: RuntimeClient,
         observe: @escaping @Sendable () async -> DaemonView,
         currentState: @escaping @Sendable () async throws -> State,
-        warn: @escaping @Sendable (String) -> Void
+        warn: @escaping @Sendable (String) -> Void,
+        secureImage: @escaping @Sendable (String) async throws -> Void
     ) {
         (self.logger, self.runtime, self.observe) = (logger, runtime, observe)
-        (self.currentState, self.warn) = (currentState, warn)
+        (self.currentState, self.warn, self.secureImage) = (currentState, warn, secureImage)
     }
 
     /// Its output stays out of the error, since it may hold secrets.

@@ -8,6 +8,7 @@ import Gossip
 import HTTP
 import HostSystem
 import Identity
+import Images
 import JSON
 import Logging
 import NIOConcurrencyHelpers
@@ -33,6 +34,7 @@ import StoreViews
 ///     GET    usage           what this machine and its Pods use
 ///     GET    address         where gossip knows the caller to be; see ``CloneCheck``
 ///     GET    volume          on a worker, the data of a local volume; see ``VolumeTunnel``
+///     GET    image           blobs of images, and turns to pull them; see ``ImageService``
 ///
 /// and for the administration socket alone
 ///
@@ -68,15 +70,20 @@ package struct ClusterRoutes: Sendable {
 
     private static let workerPaths: Set<String> = [
         certificatePath, usagePath, membersPath, leavePath, statusPath, problemsPath,
-        VolumeLink.path, addressPath, localPathsPath,
+        VolumeLink.path, addressPath, localPathsPath, ImageService.path,
     ]
 
     let configuration: MachineConfiguration
     let clusterID: String
     private let shell: DaemonShell
+    private let images: ImageService
     private let exports = SnapshotExport()
 
-    init(configuration: MachineConfiguration, clusterID: String, shell: DaemonShell) {
+    init(
+        configuration: MachineConfiguration, clusterID: String, shell: DaemonShell,
+        images: ImageService
+    ) {
+        self.images = images
         self.configuration = configuration
         self.clusterID = clusterID
         self.shell = shell
@@ -121,6 +128,7 @@ package struct ClusterRoutes: Sendable {
             }
         case (.GET, VolumeLink.path) where VolumeTunnel.admits(request, onWorker: shell.isWorker):
             VolumeTunnel(shell: shell, exchange: exchange).open(to: query)
+        case (.GET, ImageService.path) where images.respond(to: request, exchange): break
         case (.GET, Self.addressPath) where Self.node(sending: request) != nil:
             let name: MachineName? = Self.node(sending: request)
             onLoop(exchange) { shell in

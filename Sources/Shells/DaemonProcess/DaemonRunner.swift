@@ -12,6 +12,7 @@ import HTTP
 import HostNetwork
 package import HostSystem
 import Identity
+import Images
 import Kubelet
 import Liveness
 import Logging
@@ -92,7 +93,8 @@ package struct DaemonRunner: Sendable {
         let links = try await bindLinks(shell.liveness, trust)
         let auditor = try Auditor(configuration.audit, logger: logger)
         let routes = ClusterRoutes(
-            configuration: configuration, clusterID: identity.clusterID, shell: shell)
+            configuration: configuration, clusterID: identity.clusterID, shell: shell,
+            images: await shell.images)
         let front = APIFront(shell: shell, routes: routes, auditor: auditor)
         await shell.attach(front: front, streams: streams, auditor: auditor, pacer: pacer)
         await shell.liveness.attach(
@@ -145,6 +147,7 @@ package struct DaemonRunner: Sendable {
         AddOnWatch.start(shell)
         Task { await shell.snapshots.run() }
         Task { await shell.backups.run() }
+        Task { await shell.images.keeper.run() }
         if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
         Task { await shell.replicatedStorage.run() }
     }

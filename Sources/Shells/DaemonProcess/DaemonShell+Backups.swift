@@ -1,6 +1,7 @@
 import Backups
 import Daemon
 import HostSystem
+import Images
 import Kubelet
 import Raft
 import Store
@@ -16,6 +17,8 @@ extension DaemonShell {
             return try await self.server.appliedState
         } warn: { message in
             self.deliver(.kubelet(.nodeWarning(reason: "BackupFailed", message: message)))
+        } secureImage: {
+            try await self.images.keeper.secureAndVerify($0)
         }
     }
 

@@ -6,6 +6,7 @@ package import Gossip
 import HostNetwork
 package import HostSystem
 import Identity
+import Images
 import Kubelet
 import Liveness
 import NIOConcurrencyHelpers
@@ -32,6 +33,7 @@ extension DaemonShell {
             "quorum": quorumProblems + voterProblems + versionProblems, "traffic": trafficProblems,
             "backup": snapshots.status.problems, "network": pathProblems,
             "nftables": network.problems, "storage": StorageAgent.problems(daemonView),
+            "images": images.keeper.problems,
         ]
     }
 

@@ -10,6 +10,7 @@ import HTTP
 import HostNetwork
 import HostSystem
 import Identity
+import Images
 import Kubelet
 import Liveness
 import Logging
@@ -91,6 +92,7 @@ actor DaemonShell {
         configuration, backupHost, clusterID: identity.clusterID)
     lazy var backups: BackupAgent = BackupAgent(configuration, backupHost)
     lazy var workerVolumes: WorkerVolumeService = WorkerVolumeService(configuration, backupHost)
+    lazy var images: ImageService = ImageService(imageHost)
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view = NIOLockedValueBox<RequestView?>(nil)
@@ -266,6 +268,7 @@ actor DaemonShell {
         if !isWorker, exchange(&signalledView, with: core.viewVersion) != signalledView {
             replicatedStorage.wakeup.signal()
             backups.wakeup.signal()
+            images.keeper.wakeup.signal()
         }
         if hasMore { clock?.requestTurn() }
         clock?.endTurn(from: now, deadline: core.deadline)

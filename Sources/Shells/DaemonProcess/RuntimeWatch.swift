@@ -64,7 +64,10 @@ struct RuntimeWatch: Sendable {
             if isReady, sandboxWatch == nil {
                 try? await shell.runtime.discardPartialPulls()
                 await importImages(&reported)
-                sandboxWatch = Task { await watchSandboxImage() }
+                sandboxWatch = Task {
+                    async let _: Void = watchArchives()
+                    await watchSandboxImage()
+                }
             }
             report(isReady: isReady, message, &reported)
             await Tick.wait(every: message.isEmpty ? Self.readinessPeriod : Self.readinessRetry)
@@ -91,6 +94,13 @@ struct RuntimeWatch: Sendable {
             }
             await Tick.wait(every: Self.readinessPeriod)
         }
+    }
+
+    private func watchArchives() async {
+        await ImageArchives(directories: [configuration.imageDirectory])
+            .watch(with: shell.runtime, shell.logger) {
+                shell.deliver(.kubelet(.nodeWarning(reason: "ImageImportFailed", message: $0)))
+            }
     }
 
     private func recoverCSIVolumes() async {

@@ -202,6 +202,7 @@ extension MachineConfiguration {
         kubelet.allowedUnsafeSysctls = try section.strings("allowedUnsafeSysctls")
         kubelet.warmImagesPercent = try section.integer(
             "warmImagesPercent", or: kubelet.warmImagesPercent, in: 0...80)
+        kubelet.shareImages = try section.bool("shareImages", or: kubelet.shareImages)
         kubelet.keepPodsOnShutdown = try section.bool(
             "keepPodsOnShutdown", or: kubelet.keepPodsOnShutdown)
         let drain: Int = try section.integer("endpointDrainSeconds", or: -1, in: 0...300)

@@ -189,6 +189,7 @@ package struct MachineConfiguration: Sendable, Equatable {
         package var keepPodsOnShutdown: Bool = true
         package var endpointDrainSeconds: Int?
         package var warmImagesPercent: Int = 10
+        package var shareImages: Bool = true
         /// Kernel settings beyond the safe ones that Pods may change, such as `net.core.*`.
         package var allowedUnsafeSysctls: [String] = []
         /// The folder whose manifests of static Pods run on this machine; empty means `manifests`

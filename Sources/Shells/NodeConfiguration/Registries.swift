@@ -66,6 +66,13 @@ package struct Registries: Sendable, Equatable {
         return "\(isPlain ? "http" : "https")://\(RegistryEndpoint.server(of: host))"
     }
 
+    /// The entries with which the node may prove itself when it pulls from a registry.
+    package func access(forRegistry host: String) -> [Access] {
+        let endpoints: [RegistryEndpoint] = (mirrors[host] ?? []) + (mirrors[Self.wildcard] ?? [])
+        return ([RegistryEndpoint.server(of: host), Self.wildcard] + endpoints.map(\.host))
+            .compactMap { access[$0] }
+    }
+
     private mutating func readHosts(
         _ entries: ConfigurationReader
     ) throws(ConfigurationError) -> [String] {

@@ -1,5 +1,6 @@
 package import ContainerRuntime
 import HostSystem
+import Images
 package import NodeConfiguration
 
 extension ImageRepair {

@@ -1,6 +1,7 @@
 import Backups
 import Base
 import Ceph
+import ClusterAdmin
 import ClusterSetup
 import ContainerRuntime
 import DaemonProcess
@@ -9,6 +10,7 @@ import Foundation
 import HostNetwork
 import HostSystem
 import Identity
+import Images
 import Kubelet
 package import NodeConfiguration
 import Objects
@@ -37,6 +39,7 @@ package struct NodeReset: Sendable {
         // Whatever a copy asked of the cluster would happen to its original.
         let isCopy: Bool = await NodeReadiness.copy(configuration) != nil
         try confirm(isCopy)
+        if !isCopy, !isForced { try await PushedImages(configuration).requireCopiesElsewhere() }
         let storage: StorageAdministration = StorageAdministration(configuration, say: say)
         if !isCopy, storage.isMember(configuration.name.text) {
             do {
@@ -73,6 +76,7 @@ package struct NodeReset: Sendable {
             configuration.kubelet.podDirectory + ".restored",
             "\(configuration.dataDirectory)/\(DurableImages.fileName)",
             LastValidFiles(dataDirectory: configuration.dataDirectory).directory,
+            PushWorkspace.directory(of: configuration),
         ]
         if configuration.hasOwnContainerd {
             leftovers += [
@@ -156,21 +160,10 @@ package struct NodeReset: Sendable {
                 try await Task.sleep(for: .milliseconds(200))
             }
             try await runtime.removeAllSandboxes(within: .seconds(120))
+            try await ImageKeeper.releaseAll(runtime)
             try runtime.removeAllPodFiles(
                 podRoot: configuration.kubelet.podDirectory,
                 logRoot: configuration.kubelet.logDirectory)
         }
-    }
-}
-
-extension RuntimeClient {
-    /// Keeps a connection to the node's runtime while `body` runs.
-    static func connected<Value: Sendable>(
-        to configuration: MachineConfiguration, _ body: (RuntimeClient) async throws -> Value
-    ) async throws -> Value {
-        let runtime: RuntimeClient = try .init(endpoint: configuration.containerRuntime.endpoint)
-        let connection: Task<Void, any Error> = Task { try await runtime.run() }
-        defer { connection.cancel() }
-        return try await body(runtime)
     }
 }

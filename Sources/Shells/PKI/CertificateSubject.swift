@@ -2,6 +2,7 @@ package import APIServer
 package import Base
 import Crypto
 import Foundation
+import Objects
 import SwiftASN1
 import X509
 
@@ -100,12 +101,5 @@ package struct CertificateSubject: Sendable, Equatable {
         guard organizations.contains("system:nodes"), commonName.hasBytePrefix("system:node:")
         else { return nil }
         return MachineName(String(commonName.dropFirstBytes("system:node:".utf8.count)))
-    }
-}
-
-extension Sequence<UInt8> {
-    /// As fingerprints are written.
-    package var hexadecimal: String {
-        map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 }

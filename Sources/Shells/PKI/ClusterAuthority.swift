@@ -3,6 +3,7 @@ import Crypto
 import Foundation
 package import HostSystem
 import Identity
+import Objects
 import SwiftASN1
 import X509
 

@@ -1,12 +1,83 @@
 import ArgumentParser
+import ClusterAdmin
 import ContainerRuntime
+import Images
 import NodeConfiguration
 import NodeSetup
 
 struct ImagesCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "images", abstract: "Maintain this node's container images.",
-        subcommands: [Repair.self])
+        commandName: "images", abstract: "Push images into the cluster, or repair this node's.",
+        subcommands: [Push.self, List.self, Remove.self, Repair.self])
+
+    struct Push: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Give the cluster an image that no registry has.",
+            discussion: """
+                Takes the image from Docker or Podman on this server, or from an archive. New Pods \
+                of the namespace that name it then run it on any node, whatever their pull policy.
+                """)
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Argument(help: ArgumentHelp("The name by which Pods ask for it.", valueName: "name:tag"))
+        var name: String
+
+        @Option(
+            name: .shortAndLong, help: "A Docker or OCI archive; - for standard input.",
+            completion: .file())
+        var file: String?
+
+        @Option(name: .shortAndLong, help: "A namespace whose Pods may run it; can be repeated.")
+        var namespace: [String] = ["default"]
+
+        func run() async throws {
+            try requireRoot()
+            let line: ProgressLine = ProgressLine()
+            defer { line.end() }
+            let (summary, warnings): (String, [String]) =
+                try await ImagePush(name, machine.read().ofServer(), progress: line.show)
+                .run(from: file, to: namespace)
+            line.end()
+            print(summary)
+            for warning in warnings { remark("warning: \(warning)\n") }
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the pushed images, and the servers that have them.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Option(name: .shortAndLong, help: "table, wide or json.")
+        var output: OutputForm = .table
+
+        func run() async throws {
+            print(try await PushedImages(machine.read().ofServer()).list(as: output))
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Remove a pushed image from a namespace.")
+
+        @OptionGroup var machine: ConfigurationOption
+
+        @Argument(help: ArgumentHelp("The name that it was pushed under.", valueName: "name:tag"))
+        var name: String
+
+        @Option(name: .shortAndLong, help: "The namespace.")
+        var namespace: String = "default"
+
+        @Flag(help: "Remove it although Pods use it.")
+        var force: Bool = false
+
+        func run() async throws {
+            let images: PushedImages = PushedImages(try machine.read().ofServer())
+            print(try await images.remove(name, from: namespace, force: force))
+        }
+    }
 
     struct Repair: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(

@@ -72,6 +72,21 @@ import Testing
         #expect(standbys == ["machine-3"])
     }
 
+    @Test mutating func `a pushed image is kept warm by its digest, and on no idle worker`() {
+        start(.deployments, others: ["amd64", "amd64"])
+        let labels: JSON = ["metadata": ["labels": [Node.workerLabel: "true"]]]
+        cluster.must(.patch(ObjectKey(.nodes, name: "machine-2"), labels))
+        var record = PushedImage(
+            "app:1", in: ObjectMeta(["name": "default"]), digest: "sha256:1", bytes: 9, pushedTo: ""
+        )
+        record.json["metadata"]?["ownerReferences"] = nil
+        cluster.must(.create(.configMaps, record.json))
+        cluster.run(for: .seconds(120))
+        let list = WarmImageList(cluster.api[WarmImageList.key(ofNode: "machine-3")] ?? [:])
+        #expect(standbys == ["machine-3"])
+        #expect(list.images.values.joined().map(\.reference) == [record.reference])
+    }
+
     @Test(arguments: [Resource.deployments, .statefulSets])
     mutating func `the standby and the successor are on a node that can run it`(kind: Resource) {
         start(kind, others: ["arm64", "amd64"])

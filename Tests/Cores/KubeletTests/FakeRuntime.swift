@@ -150,11 +150,13 @@ struct FakeRuntime {
             trace.append("imageStatus \(image)")
             if let inspectError { return .failure(inspectError) }
             let name = images.first { $0 == image || self.image($0).repoDigests == [image] }
+                ?? images.first { self.image($0).id.hasSuffix("@\(image)") }
             return .success(.image(name.map(self.image)))
         case .cancelWarmImage, .discardPartialPulls:
             trace.append(request == .discardPartialPulls ? "discard" : "cancel")
             return .success(.done)
-        case .pullImage(let image, let credentials), .warmImage(_, let image, let credentials):
+        case .pullImage(let image, let credentials, _),
+            .warmImage(_, let image, let credentials):
             if let pullError { return .failure(pullError) }
             logins.append(credentials)
             trace.append("pull \(image)")
@@ -259,6 +261,7 @@ struct FakeRuntime {
             sizeBytes: 1_000, user: imageUser, userName: imageUserName)
         image.tags = [name]
         if imported.contains(name) { image.repoDigests = [] }
+        if PushedImage.isReference(name) { (image.tags, image.repoDigests) = ([], [name]) }
         return image
     }
 
@@ -338,11 +341,12 @@ struct FakeRuntime {
         }
         record(config.preparation)
         let id = makeID("c")
+        let pushed = images.first { PushedImage.isReference($0) && image($0).id == config.image }
         containers[id] = Container(
             state: ContainerState(
                 id: id, sandboxID: sandbox, name: config.name, attempt: config.attempt,
                 phase: .created, createdAt: wall, image: config.userImage,
-                imageID: "docker.io/library/\(config.userImage)@sha256:1",
+                imageID: pushed ?? "docker.io/library/\(config.userImage)@sha256:1",
                 labels: config.labels, annotations: config.annotations),
             podUID: owner.podUID)
         return .success(.container(id: id))

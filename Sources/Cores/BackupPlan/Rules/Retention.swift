@@ -102,8 +102,18 @@ extension [StoredBackup] {
 extension RepositoryListing {
     /// The IDs of the snapshots that pruning removes.
     func surplus(_ settings: ResticSettings, _ ledger: BackupLedger) -> [String] {
-        backups.surplus(settings, ledger).flatMap { [$0.id, $0.receipt].compactMap { $0 } }
-            + orphans.filter { $0.label.series == ledger.series }.map(\.id)
+        let expired: [StoredBackup] = backups.surplus(settings, ledger)
+        let (ids, runs): (Set<String>, Set<String>) = (
+            Set(expired.map(\.id)), Set(expired.map(\.label.run))
+        )
+        let kept: Set<String> = Set(backups.filter { !ids.contains($0.id) }.map(\.label.run))
+        let images: [StoredBackup] = imageArchives.filter { archive in
+            let label: BackupLabel = archive.label
+            return !kept.contains(label.run)
+                && (label.series == ledger.series || runs.contains(label.run))
+        }
+        return expired.flatMap { [$0.id, $0.receipt].compactMap { $0 } }
+            + (orphans.filter { $0.label.series == ledger.series } + images).map(\.id)
     }
 }
 

@@ -1,3 +1,4 @@
+import JSON
 import Objects
 
 extension ClusterState {
@@ -11,9 +12,14 @@ extension ClusterState {
         }
         let document: Pod = pod.parsed().parse()
         // The image of a volume holds data, whatever architecture it states.
-        let images: [String] = document.images
+        let images: [String] = self.images(of: document)
             .prefix(document.initContainers.count + document.containers.count).map(\.reference)
         return Set(home.unsupportedImages.filter { !$0.value.isDisjoint(with: images) }.keys)
             .subtracting([home.architecture])
     }
+}
+
+extension ClusterState {
+    /// What a successor of the Pod would run.
+    func images(of pod: Pod) -> [PodImage] { pod.images { record($0)?.parse() } }
 }

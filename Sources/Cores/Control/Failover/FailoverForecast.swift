@@ -165,7 +165,8 @@ package struct FailoverForecast {
         let (name, obstacle) = schedule(pod)
         guard let node = name.flatMap(state.node(named:)) else { return (nil, obstacle) }
         state.assume(pod.key, on: node.name)
-        let missing: PodImage? = old.parse().images.first { !node.hasImages([$0.reference]) }
+        let missing: PodImage? = state.images(of: old.parse())
+            .first { !node.hasImages([$0.reference]) }
         return (node.name, obstacle ?? missing.map { .image($0, on: node) })
     }
 

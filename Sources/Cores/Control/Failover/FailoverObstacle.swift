@@ -103,7 +103,7 @@ package struct FailoverObstacle: Sendable, Equatable {
 
     static func image(_ image: PodImage, on node: NodeRecord) -> Self {
         let fix: String =
-            !image.isPullable
+            !image.isPullable && image.pushed == nil
             ? "import it there"
             : node.warmImageSpace == nil
                 ? "upgrade that node, and leave kubelet.warmImagesPercent above 0"

@@ -76,7 +76,7 @@ package enum RelocationController: Controller {
         else { return nil }
         var candidates: [NodeRecord] = state.node(named: origin.node).map { [$0] } ?? []
         if lacksImage, origin.target == nil {
-            let images: [String] = pod.parse().images.map(\.reference)
+            let images: [String] = state.images(of: pod.parse()).map(\.reference)
             candidates += state.sortedNodes.filter { $0.hasImages(images) }
         }
         let pinning: Pinning = Pinning(of: pod, in: state)

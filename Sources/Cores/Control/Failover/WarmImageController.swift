@@ -90,9 +90,11 @@ package enum WarmImageController: Controller {
         let references: [String] = images.flatMap(\.names)
         let replicas: [String: Int] = state.replicaCounts[pod.controllerUID ?? ""] ?? [:]
         let pinning: Pinning = Pinning(of: pod, in: state)
+        let isPublic: Bool =
+            images[0].pullSecrets.isEmpty && !references.contains(where: PushedImage.isReference)
         func isEligible(_ node: NodeRecord) -> Bool {
-            // A worker gets pull Secrets only with a Pod.
-            (!node.isWorker || images[0].pullSecrets.isEmpty || replicas[node.name] != nil)
+            // A worker gets pull Secrets and pushed images only with a Pod.
+            (!node.isWorker || isPublic || replicas[node.name] != nil)
                 && isPresent(node, in: state, context) && pinning.fits(on: node)
         }
         // A node lets only those Secrets use an image with which it has pulled it.
@@ -133,12 +135,17 @@ package enum WarmImageController: Controller {
         let unlisted: Int64? = home.isImageListFull ? home.images.values.min() : nil
         var images: [WarmImage] = []
         let isTrusted: Bool = state.origin(after: pod).isTrusted
-        let pullable = pod.parse().images.filter(\.isPullable)
+        let pullable: [PodImage] = state.images(of: pod.parse()).filter {
+            $0.pushed != nil || ($0.isPullable && !PushedImage.isReference($0.name))
+        }
         for used in pullable.sorted(by: { $0.reference < $1.reference }) {
-            guard let size = home.images[used.reference] ?? unlisted else { return nil }
+            guard let size = used.pushed?.bytes ?? home.images[used.reference] ?? unlisted else {
+                return nil
+            }
             // A worker must not choose what other nodes pull.
             var image: WarmImage = WarmImage(
-                reference: isTrusted ? used.reference : ImageReference.listed(used.name),
+                reference: isTrusted || used.pushed != nil
+                    ? used.reference : ImageReference.listed(used.name),
                 sizeBytes: size, namespace: pod.key.namespace, pullSecrets: pod.parse().pullSecrets)
             if image.reference != used.reference { image.reportedID = used.reference }
             if !images.contains(image) { images.append(image) }

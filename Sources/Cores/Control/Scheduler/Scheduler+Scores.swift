@@ -24,7 +24,7 @@ extension Scheduler {
         if let home = table.positions[origin.target ?? origin.node], ready.contains(home) {
             return [home]
         }
-        let images: [String] = pod.parse().images.map(\.reference)
+        let images: [String] = state.images(of: pod.parse()).map(\.reference)
         // Only `Respread` makes up for a bad place, so other Pods take none to save a pull.
         let candidates: [Int] =
             FailoverClass(of: pod, in: state).policy == .replace

@@ -5,7 +5,7 @@ import Objects
 /// Which logins an image was pulled with. A Pod that has none of them pulls it again, and so has
 /// the registry say whether it may, before it runs what another Pod's login brought
 /// (`KubeletEnsureSecretPulledImages`). Images that were imported, or that the registry gave
-/// without a login, are for every Pod.
+/// without a login, are for every Pod. A pushed one is only for those that its record leads to it.
 ///
 /// It outlives the daemon in a file beside the Pods' folders.
 struct ImageAccess: Sendable, Equatable {
@@ -24,6 +24,8 @@ struct ImageAccess: Sendable, Equatable {
 
     /// A file this long is no longer one of ours.
     static let bytesMax = 1 << 24
+    /// Stands in for the Secrets of a Pod or a warm image that a ``PushedImage`` entitles.
+    static let byRecord: Set<String> = ["pushed"]
     private static let imagesMax = 1_000
     private static let secretsMax = 64
 
@@ -32,6 +34,12 @@ struct ImageAccess: Sendable, Equatable {
     }
 
     func allows(_ image: ImageState, to holder: Set<String>) -> Bool {
+        if holder == Self.byRecord { return true }
+        if image.tags.isEmpty, !image.repoDigests.isEmpty,
+            image.repoDigests.allSatisfy(PushedImage.isReference)
+        {
+            return false
+        }
         guard !secrets.isEmpty else { return true }
         // A failed pull leaves its name reserved, which must not lock an imported archive.
         let names: Set<String> = image.isImported ? [image.id] : image.names
@@ -40,13 +48,14 @@ struct ImageAccess: Sendable, Equatable {
 
     /// Restricts an image by its name before it is pulled: the result of that pull may get lost.
     mutating func reserve(_ name: String, for used: Set<String>) {
-        guard !used.isEmpty, secrets[name] == nil else { return }
+        guard !used.isEmpty, used != Self.byRecord, secrets[name] == nil else { return }
         // Open to nobody, as the registry has not accepted these logins yet.
         (secrets[name], isUnwritten) = ([], true)
     }
 
     /// - Parameter used: the Secrets whose logins were tried; none when there were none.
     mutating func notePull(of pulled: ImageState, with used: Set<String>) {
+        guard used != Self.byRecord else { return }
         let image: String = pulled.id
         for name in pulled.repoDigests + pulled.tags { secrets[name] = nil }
         guard !used.isEmpty else {

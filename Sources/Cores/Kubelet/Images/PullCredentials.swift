@@ -39,7 +39,8 @@ package enum PullCredentials {
     /// The Secrets that have a login for the image, and the hashes of these logins: another Secret
     /// with the same one opens as much.
     static func secrets(for image: String, pod: Pod, sources: PodSources) -> Set<String> {
-        Set(matches(image, pod, sources).flatMap { [$0.secret, hash(of: $0.credential)] })
+        if PushedImage.isReference(image) { return ImageAccess.byRecord }
+        return Set(matches(image, pod, sources).flatMap { [$0.secret, hash(of: $0.credential)] })
     }
 
     private static func hash(of credential: RegistryCredential) -> String {

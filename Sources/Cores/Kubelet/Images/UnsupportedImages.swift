@@ -1,13 +1,10 @@
+import JSON
 import Objects
 
 /// Tells the leader which of this node's images other nodes could not run.
 extension KubeletCore {
     /// Bounds the annotation.
     private static let unsupportedNamesMax: Int = 256
-    /// By a node's architecture, those that it runs. An image that states none may run anywhere.
-    private static let runnable: [String: Set<String>] = [
-        "amd64": ["amd64", "x86_64", "386", ""], "arm64": ["arm64", "aarch64", "arm", ""],
-    ]
 
     mutating func onArchitectures(_ all: Set<String>) {
         images.architectures = all
@@ -22,7 +19,7 @@ extension KubeletCore {
         var unsupported: [String: Set<String>] = [:]
         for architecture in all where all.count > 1 && architecture != node.machine?.architecture {
             // A Node that a client has made may state any other.
-            guard let runnable = Self.runnable[architecture] else { continue }
+            guard let runnable = Node.runnableArchitectures[architecture] else { continue }
             let names: [String] = node.images.filter { !$0.isPinned }.flatMap { image in
                 image.architectures.filter { $0.value.isDisjoint(with: runnable) }.keys
             }
@@ -38,7 +35,7 @@ extension KubeletCore {
         var turns: [String: Int] = [:]
         var counts: [String: Int] = [:]
         for pod in order.compactMap({ pods[$0]?.pod }) {
-            for name in pod.images.map(\.reference) {
+            for name in pod.images(reading: { sources.documents[$0] ?? .none }).map(\.reference) {
                 turns[name] = min(turns[name] ?? .max, counts[pod.namespace, default: 0])
                 counts[pod.namespace, default: 0] += 1
             }

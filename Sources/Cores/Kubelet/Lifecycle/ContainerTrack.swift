@@ -73,6 +73,10 @@ struct ContainerTrack: Sendable {
     var image = ImageProgress.unknown
     /// The name that ``image`` is about.
     var imageAsked = ""
+    /// The reference of the pushed image that takes the place of the spec's.
+    var pushedImage: String?
+    /// An earlier push that the container has run, and that has left the node since.
+    var missingImage: String?
     /// What to run if the pull under way does not deliver.
     var fallback: ImageFallback?
     var waiting: Waiting?

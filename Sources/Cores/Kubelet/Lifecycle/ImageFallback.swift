@@ -18,6 +18,7 @@ extension PodLifecycle {
     mutating func lookForFallback(_ index: Int, _ turn: inout PodTurn) -> Bool {
         let container: ContainerTrack = containers[index]
         guard container.fallback == nil, container.spec.imagePullPolicy == "Always",
+            container.pushedImage == nil,
             let earlier = earlierImage(of: container)
         else { return false }
         containers[index].fallback = ImageFallback(reference: earlier)

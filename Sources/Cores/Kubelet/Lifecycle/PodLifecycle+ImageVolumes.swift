@@ -12,6 +12,8 @@ struct ImageVolume: Sendable {
 
     var isMounted = false
     var step: Step?
+    /// The name or pushed image that the steps under way are about.
+    var image: String = ""
     var retry = Retry()
 }
 
@@ -28,7 +30,13 @@ extension PodLifecycle {
             if state.isMounted { continue }
             isComplete = false
             guard state.step == nil, state.retry.isDue(turn.instant) else { continue }
-            take(.inspecting, name, .imageStatus(image: image), &turn)
+            if let fault = Self.fault(inImageName: image) {
+                noteFailedImage(name, "couldn't parse image name \"\(image)\": \(fault)", &turn)
+                continue
+            }
+            let wanted: String = pushedImage(named: image, turn.sources) ?? image
+            volumes.images[name]?.image = wanted
+            take(.inspecting, name, .imageStatus(image: wanted), &turn)
         }
         return isComplete
     }
@@ -48,9 +56,10 @@ extension PodLifecycle {
         volumes.images[name]?.step = nil
         guard stage == .active,
             let volume = pod.volume(named: name),
-            let source = volume["image"], let image = source["reference"]?.string
+            let source = volume["image"], let named = source["reference"]?.string,
+            let image = volumes.images[name]?.image
         else { return }
-        let policy = source["pullPolicy"]?.string ?? "IfNotPresent"
+        let policy = (image == named ? source["pullPolicy"]?.string : nil) ?? "IfNotPresent"
         switch (step, result) {
         case (.inspecting, .success(.image(let found))):
             let secrets: Set<String> = pullSecrets(image, turn)
@@ -66,11 +75,8 @@ extension PodLifecycle {
                 }
             } else {
                 if found == nil { turn.firstPulls.append((image, secrets)) }
-                turn.note("Pulling", "Pulling image \"\(image)\"")
-                let credentials = PullCredentials.credentials(
-                    for: image, pod: pod, sources: turn.sources)
-                take(
-                    .pulling, name, .pullImage(image: image, credentials: credentials), &turn)
+                turn.note("Pulling", "Pulling image \"\(named)\"")
+                take(.pulling, name, pull(of: image, turn), &turn)
             }
         case (.pulling, .success(let response)):
             if case .image(let pulled?) = response {
@@ -80,7 +86,7 @@ extension PodLifecycle {
         case (.pulling, .failure(let error)):
             for index in waitingContainers(for: name) {
                 containers[index].image = .unknown
-                noteFailedPull(index, image, error.message, &turn)
+                noteFailedPull(index, named, error.message, &turn)
             }
         case (.mounting, .success): volumes.images[name]?.isMounted = true
         case (_, .failure(let error)): noteFailedImage(name, error.message, &turn)

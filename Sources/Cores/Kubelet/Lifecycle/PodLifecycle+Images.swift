@@ -13,7 +13,7 @@ extension PodLifecycle {
             guard let lookAt = container.imageLookAt, lookAt <= turn.instant else { return }
         }
         let image = container.spec.image
-        if let fault = ImageReference.fault(in: image) {
+        if let fault = Self.fault(inImageName: image) {
             let text = "Failed to apply default image tag \"\(image)\": "
                 + "couldn't parse image name \"\(image)\": \(fault)"
             refuseImage(index, "InvalidImageName", text, event: "InspectFailed", &turn)
@@ -21,9 +21,9 @@ extension PodLifecycle {
         }
         warnOfMissingSecrets(&turn)
         containers[index].image = .inspecting
-        containers[index].imageAsked = image
+        containers[index].imageAsked = container.wantedImage
         containers[index].fallback = nil
-        send(.inspectImage(container.name), .imageStatus(image: image), &turn)
+        send(.inspectImage(container.name), .imageStatus(image: container.wantedImage), &turn)
     }
 
     private func warnOfMissingSecrets(_ turn: inout PodTurn) {
@@ -56,17 +56,22 @@ extension PodLifecycle {
         guard stage == .active, containers[index].hasAskedForImage else { return }
         let container = containers[index]
         let name = container.spec.image
+        let wanted: String = container.wantedImage
         switch result {
         case .success(.image(let image?))
         where container.fallback == nil && mayBePresent(container, turn)
-            && turn.imageAccess.allows(image, to: pullSecrets(name, turn)):
+            && turn.imageAccess.allows(image, to: pullSecrets(wanted, turn)):
             containers[index].noteImage(image)
             turn.note(
                 "Pulled",
                 "Container image \"\(name)\" already present on machine and can be accessed "
                     + "by the pod",
                 container: container)
-        case .success(.image) where container.spec.imagePullPolicy == "Never":
+        case .success(.image)
+        where container.pushedImage != nil && wanted != pushedImage(named: name, turn.sources):
+            containers[index].missingImage = wanted
+        case .success(.image)
+        where container.spec.imagePullPolicy == "Never" && container.pushedImage == nil:
             // Nobody learns here which images others have pulled.
             let text = "Container image \"\(name)\" is not present with pull policy of Never"
             refuseImage(index, "ErrImageNeverPull", text, event: "ErrImageNeverPull", &turn)
@@ -76,13 +81,9 @@ extension PodLifecycle {
             if lookForFallback(index, &turn) { return }
             containers[index].image = .pulling(since: turn.instant)
             prepareFallback(index, found, turn)
-            if found == nil { turn.firstPulls.append((name, pullSecrets(name, turn))) }
+            if found == nil { turn.firstPulls.append((wanted, pullSecrets(wanted, turn))) }
             turn.note("Pulling", "Pulling image \"\(name)\"", container: container)
-            let credentials = PullCredentials.credentials(
-                for: name, pod: pod, sources: turn.sources)
-            send(
-                .pullImage(container.name), .pullImage(image: name, credentials: credentials),
-                &turn)
+            send(.pullImage(container.name), pull(of: wanted, turn), &turn)
         case .failure(let error) where error.code == .imageNameInvalid:
             let text = "Failed to apply default image tag \"\(name)\": \(error.message)"
             refuseImage(index, "InvalidImageName", text, event: "InspectFailed", &turn)
@@ -97,6 +98,12 @@ extension PodLifecycle {
     /// Whether an image that is on the machine already will do.
     private func mayBePresent(_ container: ContainerTrack, _ turn: PodTurn) -> Bool {
         container.spec.imagePullPolicy != "Always" || turn.configuration.acceptsPresentImages
+            || container.pushedImage != nil
+    }
+
+    func pull(of image: String, _ turn: PodTurn) -> RuntimeRequest {
+        let credentials = PullCredentials.credentials(for: image, pod: pod, sources: turn.sources)
+        return .pullImage(image: image, credentials: credentials, need: imageNeed)
     }
 
     /// The Pod's Secrets that have a login for an image.
@@ -156,6 +163,8 @@ extension PodLifecycle {
             container: container)
         turn.warn("Failed", "Error: ErrImagePull", container: container)
         containers[index].waiting = .init(reason: "ErrImagePull", message: message)
+        // Servers have no rate limit, and one that is back should end the wait soon.
+        if pushedImage(named: image, turn.sources) != nil { containers[index].imageBackOff.reset() }
         containers[index].imageBackOff.noteTry(endedAt: turn.instant, now: turn.instant)
         containers[index].imageFailedAt = turn.instant
         let isLookedFor = image == container.spec.image && mayBePresent(container, turn)
@@ -167,8 +176,10 @@ extension PodLifecycle {
 }
 
 extension ContainerTrack {
+    var wantedImage: String { pushedImage ?? spec.image }
+
     /// The answer that comes is for the image that is wanted now.
-    var hasAskedForImage: Bool { imageAsked == spec.image }
+    var hasAskedForImage: Bool { imageAsked == wantedImage }
 
     /// The last pull failed too recently for another one.
     func isInImageBackOff(_ now: Instant) -> Bool {

@@ -347,6 +347,7 @@ extension PodLifecycle {
     }
 
     private mutating func advanceStart(_ index: Int, _ turn: inout PodTurn) {
+        followPushes(index, turn)
         endWaitForPull(index, &turn)
         let container = containers[index]
         guard container.stop == nil, container.retry.isDue(turn.instant),

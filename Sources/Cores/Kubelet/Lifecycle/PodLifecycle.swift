@@ -100,7 +100,7 @@ struct PodLifecycle: Sendable {
         self.isInAPI = isInAPI
         self.isStatic = isStatic
         firstReadiness = FirstReadiness(pod)
-        needs = PodNeeds(pod)
+        needs = PodNeeds(pod, isStatic: isStatic)
         cgroup = configuration.cgroup(ofPod: pod.uid, PodResources.qualityOfService(pod))
         hostAddress = configuration.hostAddress
         resize = ResizeTrack(granted: pod.spec["resources"])
@@ -141,7 +141,7 @@ struct PodLifecycle: Sendable {
         }
         pod = fresh
         if fresh.spec["activeDeadlineSeconds"] != limitBefore { noteActiveDeadline(turn) }
-        needs = PodNeeds(pod, turn.sources)
+        needs = PodNeeds(pod, turn.sources, isStatic: isStatic)
         for container in fresh.initContainers + fresh.containers {
             guard let index = index(of: container.name) else { continue }
             noteSpec(container, at: index, &turn)
@@ -177,6 +177,7 @@ struct PodLifecycle: Sendable {
         spec.json["resources"] = container.spec.json["resources"]
         containers[index].spec = spec
         guard container.spec.image != fresh.image, stage == .active else { return }
+        containers[index].pushedImage = nil
         containers[index].forgetImage()
         guard container.role == .initial, container.instance != nil else { return }
         turn.marks.append("pod started over for an init container")

@@ -15,7 +15,7 @@ struct PodNeeds: Sendable, Equatable {
     ///   - volumes: those that count, unless it is the mounted ones.
     init(
         _ pod: Pod, _ sources: PodSources = PodSources(documents: [:], services: [:]),
-        volumes: [JSON]? = nil
+        volumes: [JSON]? = nil, isStatic: Bool = false
     ) {
         serviceNamespaces = Set(["default", pod.namespace]).sorted()
         let volumes: [JSON] = volumes ?? pod.mountedVolumes
@@ -44,6 +44,9 @@ struct PodNeeds: Sendable, Equatable {
         for token in tokens {
             keys.insert(
                 ObjectKey(.serviceAccounts, namespace: token.namespace, name: token.serviceAccount))
+        }
+        if !isStatic {
+            keys.formUnion(Set(pod.imageNames).map { PushedImage.key(of: $0, in: pod.namespace) })
         }
         documents = keys.sorted()
     }

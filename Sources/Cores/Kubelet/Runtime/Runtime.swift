@@ -20,7 +20,8 @@ package enum RuntimeRequest: Sendable, Equatable {
     case imageStatus(image: String)
     /// `PullImage` with one login after the other until the registry takes one, or without any,
     /// then `ImageStatus` → `.image`.
-    case pullImage(image: String, credentials: [RegistryCredential])
+    indirect case pullImage(
+        image: String, credentials: [RegistryCredential], need: ImageNeed = ImageNeed())
     /// The same in the background. Numbers ascend, and one such pull runs at a time.
     indirect case warmImage(number: UInt64, image: String, credentials: [RegistryCredential])
     /// Makes that pull fail, also if it has not begun → `.done`. The next pull of its image

@@ -60,7 +60,8 @@ extension BackupAdministration {
     ) async throws {
         let listing: RepositoryListing = try restic.list()
         let ids: [String] = listing.backups.flatMap { [$0.id, $0.receipt].compactMap { $0 } }
-        let lost: [String] = try restic.incomplete(among: ids + listing.orphans.map(\.id))
+        let lost: [String] = try restic.incomplete(
+            among: ids + (listing.orphans + listing.imageArchives).map(\.id))
         guard !lost.isEmpty else { return }
         try await objects()
             .requireRepairable(givingUp: listing.backups.filter { lost.contains($0.id) })
@@ -72,6 +73,9 @@ extension BackupAdministration {
             } else if lost.contains(backup.receipt ?? "") {
                 say("    the receipt of \(name)")
             }
+        }
+        for archive in listing.imageArchives where lost.contains(archive.id) {
+            say("    the pushed images of the backup at \(archive.time.rfc3339)")
         }
         try confirm()
         try await waitUntilIdle()

@@ -2,6 +2,7 @@ package import BackupPlan
 import Base
 import ClusterSetup
 import HostSystem
+import ImagePlan
 import JSON
 import NodeConfiguration
 import Objects
@@ -22,6 +23,8 @@ package struct NamespaceRestore {
     /// As `KIND/NAME`; empty for all objects.
     private let references: [String]
     private var failures: [String] = []
+    /// The records that the namespace had, and has lost.
+    private var images: [PushedImage] = []
 
     private var api: StorageAPI { administration.api }
 
@@ -69,10 +72,12 @@ package struct NamespaceRestore {
         if named == nil {
             lines += sources.lines(besides: Set(claims.map(\.title)), in: namespace.name)
         }
+        if named == nil || present == nil { try await findImages(in: snapshot) }
         administration.say(
             "Namespace \(namespace.name) had \(whole.items.count) objects at \(origin.time.rfc3339)"
                 + (named == nil ? ". " : ", and you have named \(references.count). ")
                 + selection.text(namespace: namespace.name, options: choice.options)
+                + images.map { "\nIt gets the pushed image \($0.imageName) back." }.joined()
                 + (lines.isEmpty ? "" : "\nThe data of its PVCs:")
                 + lines.map { "\n    \($0)" }.joined())
         try confirm()
@@ -95,6 +100,7 @@ package struct NamespaceRestore {
         for item in missing where item.key == namespace {
             try await api.perform(.create(.namespaces, item.json.recreated))
         }
+        try await restoreImages()
         var restoring: [(VolumeClaim, StoredBackup)] = []
         for claim in claims {
             guard let request = requests[claim.key] else {
@@ -162,6 +168,25 @@ package struct NamespaceRestore {
                 kind: json["kind"]?.string ?? "", isNamespaced: !isNamespace)
             return Item(
                 key: ObjectKey(resource, namespace: key.namespace, name: key.name), json: json)
+        }
+    }
+
+    // MARK: Pushed images
+
+    private mutating func findImages(in snapshot: Snapshot) async throws {
+        for image in snapshot.pushedImages where image.podNamespace == namespace.name {
+            if try await api.get(image.key) == nil { images.append(image) }
+        }
+    }
+
+    /// The servers then fetch the images from the repository.
+    private func restoreImages() async throws {
+        let owner: ObjectMeta = ObjectMeta(try await api.get(namespace)?["metadata"] ?? [:])
+        for image in images {
+            let record: PushedImage = PushedImage(
+                image.imageName, in: owner, digest: image.digest, bytes: image.bytes,
+                pushedTo: administration.configuration.name.text)
+            try await api.perform(.create(.configMaps, record.json))
         }
     }
 

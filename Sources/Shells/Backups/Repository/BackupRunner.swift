@@ -5,6 +5,7 @@ import ClusterSetup
 import Disk
 import Glibc
 import HostSystem
+import ImagePlan
 import JSON
 import NodeConfiguration
 import Objects
@@ -92,15 +93,32 @@ struct BackupRunner: Sendable {
     /// restic encrypts it, so that its password alone opens it. Until then it stays off the disk.
     private func saveCluster(_ label: BackupLabel) async throws -> SavedBackup {
         let (store, metadata): (StoreCore, RaftSnapshotMetadata) = try await host.currentState()
+        let images: [String] = await secure(store.snapshot.pushedImages)
         return try await withRestic { restic in
             let file: MemoryFile = try MemoryFile()
             defer { withExtendedLifetime(file) {} }
             try SnapshotWriter.write(
                 store, metadata, to: file.path, .plain, savedAt: WallTime.now.seconds)
-            return try restic.save(
+            let saved: SavedBackup = try restic.save(
                 contentsOf: file.path, as: ResticProcess.clusterName, host: label.title,
                 tags: label.tags)
+            try ImageBackups(configuration).save(images, beside: label, with: restic)
+            return saved
         }
+    }
+
+    /// Returns the digests of those that this server has. One that is lost stops no backup.
+    private func secure(_ images: [PushedImage]) async -> [String] {
+        var digests: [String] = []
+        for (digest, records) in Dictionary(grouping: images, by: \.digest) {
+            do {
+                try await host.secureImage(digest)
+                digests.append(digest)
+            } catch {
+                host.warn("The backup lacks the pushed image \(records[0].imageName): \(error)")
+            }
+        }
+        return digests.sorted()
     }
 
     private func save(_ target: BackupClaim, _ label: BackupLabel, _ options: SaveOptions)

@@ -45,13 +45,15 @@ package enum BackupWorkspace {
     }
 
     /// What optional copies leave free in a directory. The kubelet evicts Pods when less than 15%
-    /// of its disk is free.
-    static func reserveBytes(in path: String, _ configuration: MachineConfiguration) -> Int {
+    /// of its disk, or of 64 GiB, is free.
+    package static func reserveBytes(in path: String, _ configuration: MachineConfiguration) -> Int
+    {
         var status: statvfs = statvfs()
         guard isOnOneDisk(path, configuration.dataDirectory), statvfs(path, &status) == 0 else {
             return BackupDirectory.reserveBytes
         }
-        return Int(clamping: status.f_blocks &* status.f_frsize) / 100 * 15 + (64 << 20)
+        return min(Int(clamping: status.f_blocks &* status.f_frsize), 64 << 30) / 100 * 15
+            + (64 << 20)
     }
 
     static func isOnOneDisk(_ first: String, _ second: String) -> Bool {

@@ -58,7 +58,8 @@ extension ResticProcess {
     func list() throws -> RepositoryListing {
         let outcome: Outcome = try run([
             "snapshots", "--json", "--no-lock", "--tag", BackupLabel.marker, "--tag",
-            BackupLabel.archiveMarker, "--tag", BackupReceipt.marker,
+            BackupLabel.archiveMarker, "--tag", BackupReceipt.marker, "--tag",
+            BackupLabel.imagesMarker,
         ])
         guard outcome.exitCode == 0, !outcome.has(.noListing),
             let json = try? JSON(parsing: outcome.output)

@@ -55,7 +55,7 @@ extension ResticProcess {
     }
 
     /// Runs a command on another thread, with the path of a pipe whose other end `pump` gets.
-    private func piped<Value: Sendable>(
+    func piped<Value: Sendable>(
         isWriting: Bool, _ command: @escaping @Sendable (ResticProcess, String) throws -> Value,
         pump: (ByteChannel) throws -> Void
     ) throws -> Value {

@@ -97,7 +97,8 @@ package struct Tar: Sendable {
         try run(entry + Self.program + options + verb, isWriting: true) { try source($0.write) }
     }
 
-    private func run(_ words: [String], isWriting: Bool, _ pump: (ByteChannel) throws -> Void)
+    /// Also for other programs that read or write an archive.
+    func run(_ words: [String], isWriting: Bool, _ pump: (ByteChannel) throws -> Void)
         throws
     {
         let (errors, null): (MemoryFile, File) = (

@@ -9,6 +9,9 @@ import NIOConcurrencyHelpers
 /// An archive is imported once a boot, and again when it changes, so that a restart of the daemon
 /// stays quick and an image that was garbage-collected comes back.
 package struct ImageArchives: Sendable {
+    /// The stamp identifies the file's version.
+    package typealias Archive = (path: String, stamp: String)
+
     /// Lists what has been imported since the machine started.
     package static let record: String = "\(GuardFile.folder)/imported-images"
 
@@ -16,16 +19,19 @@ package struct ImageArchives: Sendable {
 
     package init(directories: [String]) { self.directories = directories }
 
-    /// The files still to be imported, each with what identifies its version.
-    package var pending: [(path: String, stamp: String)] {
+    /// The files still to be imported.
+    package var pending: [Archive] {
+        let paths: [String] = directories.flatMap { directory in
+            // rsync and editors write under such a name first.
+            ((try? Folder.list(directory)) ?? []).filter { !$0.hasBytePrefix(".") }
+                .map { "\(directory)/\($0)" }
+        }
+        guard !paths.isEmpty else { return [] }
         let done: [Substring] = ((try? SystemFile.text(of: Self.record)) ?? "")
             .splitBytes(separator: "\n")
-        let paths: [String] = directories.flatMap { directory in
-            ((try? Folder.list(directory)) ?? []).map { "\(directory)/\($0)" }
-        }
         return paths.compactMap { path in
             var status: stat = stat()
-            guard stat(path, &status) == 0 else { return nil }
+            guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
             let stamp: String = "\(status.st_size) \(status.st_mtim.tv_sec) \(path)"
             return done.contains(stamp[...]) ? nil : (path, stamp)
         }
@@ -42,25 +48,48 @@ package struct ImageArchives: Sendable {
             "sh", ["-c", script, "sh", path, runtime.endpoint], limit: .minutes(30))
     }
 
-    package func importPending(with runtime: RuntimeClient, _ logger: Logger) async {
-        try? await onBlockingThread { importEach(with: runtime, logger) }
-        // The kubelet never asks for the pause image, so nothing else would sync it soon.
-        try? await runtime.durableImages.withLockedValue { $0 }?.syncNewLayers()
+    /// Imports the archives that appear later, each once it has stopped growing.
+    package func watch(with runtime: RuntimeClient, _ logger: Logger, warn: (String) -> Void) async
+    {
+        var seen: Set<String> = []
+        var retries: [String: Instant] = [:]
+        while await Tick.wait(every: .seconds(2)) {
+            let files: [Archive] = (try? await onBlockingThread { pending }) ?? []
+            retries = retries.filter { $0.value > .now }
+            for file in files where seen.contains(file.stamp) && retries[file.stamp] == nil {
+                guard let failure = await add(file, to: runtime, logger) else { continue }
+                retries[file.stamp] = .now + .minutes(5)
+                warn(failure)
+            }
+            seen = Set(files.map(\.stamp))
+        }
     }
 
-    private func importEach(with runtime: RuntimeClient, _ logger: Logger) {
-        for (path, stamp) in pending {
-            do throws(ShellError) {
-                try Self.importArchive(path, into: runtime)
-                logger.info("imported image archive", metadata: ["file": "\(path)"])
+    package func importPending(with runtime: RuntimeClient, _ logger: Logger) async {
+        for file in pending { _ = await add(file, to: runtime, logger) }
+    }
+
+    /// Returns why it has failed.
+    private func add(_ file: Archive, to runtime: RuntimeClient, _ logger: Logger) async -> String?
+    {
+        do {
+            try await onThreadOfItsOwn {
+                try Self.importArchive(file.path, into: runtime)
+                logger.info("imported image archive", metadata: ["file": "\(file.path)"])
                 mkdir(GuardFile.folder, 0o755)
                 try File(opening: Self.record, O_WRONLY | O_CREAT | O_APPEND)
-                    .write(Array("\(stamp)\n".utf8))
-            } catch {
-                logger.error(
-                    "cannot import image archive; expected an OCI or Docker .tar or .tar.gz",
-                    metadata: ["file": "\(path)", "error": "\(error.underlying ?? "")"])
+                    .write(Array("\(file.stamp)\n".utf8))
             }
+        } catch {
+            let cause: String = (error as? ShellError)?.underlying ?? "\(error)"
+            let advice: String = "expected an OCI or Docker .tar or .tar.gz"
+            logger.error(
+                "cannot import image archive; \(advice)",
+                metadata: ["file": "\(file.path)", "error": "\(cause)"])
+            return "Cannot import \(file.path); \(advice): \(cause)"
         }
+        // The kubelet never asks for the pause image, so nothing else would sync it soon.
+        try? await runtime.durableImages.withLockedValue { $0 }?.syncNewLayers()
+        return nil
     }
 }

@@ -1,4 +1,5 @@
 import Base
+import Objects
 
 /// What containerd's database says that it stores. A power cut can leave it ahead of the files.
 package struct ImageInventory: Sendable {
@@ -43,9 +44,7 @@ package struct ImageInventory: Sendable {
     package static func chainIDs(of diffIDs: [String]) -> [String] {
         diffIDs.reduce(into: []) { chain, diffID in
             guard let parent = chain.last else { return chain.append(diffID) }
-            let digits: [String] = SHA2.digest256(Array("\(parent) \(diffID)".utf8))
-                .map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
-            chain.append("sha256:\(digits.joined())")
+            chain.append("sha256:" + SHA2.digest256(Array("\(parent) \(diffID)".utf8)).hexadecimal)
         }
     }
 }

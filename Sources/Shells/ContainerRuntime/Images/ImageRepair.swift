@@ -47,7 +47,7 @@ package struct ImageRepair {
     }
 
     private mutating func run() async throws -> [(image: String, outcome: Outcome)] {
-        for blob in inventory.blobs where try await !store.hasFile(ofBlob: blob) {
+        for blob in inventory.blobs where try await !store.content.has(blob) {
             lostBlobs.insert(blob)
         }
         images = try await store.images(reading: inventory.blobs.subtracting(lostBlobs))

@@ -26,7 +26,7 @@ struct ImageStore: Sendable {
 
     let runtime: RuntimeClient
     /// The snapshotter's directory, which is named after its plugin.
-    private let directory: String
+    let directory: String
 
     init(of runtime: RuntimeClient) async throws {
         self.runtime = runtime
@@ -34,6 +34,8 @@ struct ImageStore: Sendable {
             "runtime.v1.ImageService", "ImageFsInfo", WireMessage(), .within(.now + .seconds(120))
         ).message(1).message(2).text(1)
     }
+
+    var content: ContentStore { ContentStore(.pods, of: runtime) }
 
     /// Nil if the runtime does not reveal it.
     var snapshotter: String? {
@@ -70,18 +72,6 @@ struct ImageStore: Sendable {
             stamp(info.text(1), created: info.message(3))
         }
         return found
-    }
-
-    /// containerd syncs a blob's bytes before it records the blob, but not always its file's name.
-    func hasFile(ofBlob digest: String) async throws -> Bool {
-        var firstByte: WireMessage = .texts(digest)
-        firstByte.append(3, 1)
-        do {
-            _ = try await stream("content.v1.Content", "Read", firstByte)
-            return true
-        } catch let error as RPCError where error.code == .notFound {
-            return false
-        }
     }
 
     /// True only if the blob's file could be read, and has another digest.
@@ -134,33 +124,20 @@ struct ImageStore: Sendable {
         }
     }
 
-    /// Its time limit allows for unpacking a large layer on a slow disk.
     @discardableResult
     func call(_ service: String, _ method: String, _ request: WireMessage, lease: String? = nil)
         async throws -> WireMessage
     {
-        var metadata: Metadata = RuntimeClient.containerdMetadata
-        if let lease { metadata.addString(lease, forKey: "containerd-lease") }
-        return try await runtime.connection.call(
-            "containerd.services.\(service)", method, request, metadata: metadata,
-            .within(.now + .seconds(1_800)))
+        var store: ContentStore = content
+        store.lease = lease
+        return try await store.call(service, method, request)
     }
 
     /// Returns the first field of all responses.
     private func stream(_ service: String, _ method: String, _ request: WireMessage) async throws
         -> [WireMessage]
     {
-        try await runtime.connection.serverStreaming(
-            request: ClientRequest(message: request, metadata: RuntimeClient.containerdMetadata),
-            descriptor: MethodDescriptor(
-                fullyQualifiedService: "containerd.services.\(service)", method: method),
-            serializer: WireSerializer(), deserializer: WireDeserializer(),
-            options: .within(.now + .seconds(120))
-        ) { response in
-            var items: [WireMessage] = []
-            for try await batch in response.messages { items += batch.messages(1) }
-            return items
-        }
+        try await content.stream(service, method, request).flatMap { $0.messages(1) }
     }
 }
 

@@ -41,13 +41,12 @@ struct PullLease: Sendable {
         leave()
     }
 
-    /// Changes whenever the pull receives bytes, or finishes or begins to unpack a layer.
-    func progress() async throws -> Set<String> {
+    func progress() async throws -> PullProgress {
         let held: [WireMessage] =
             try await runtime.callContainerd("leases.v1.Leases", "ListResources", .texts(id))
             .messages(1)
         var names: Set<String> = Set(held.map { $0.text(1) })
-        var progress: Set<String> = names
+        var progress: PullProgress = PullProgress(held: names)
         // A layer that another pull is fetching for both is named only by the manifest.
         for blob in held where blob.text(2) == "content" {
             let info: WireMessage? = try? await runtime.callContainerd(
@@ -60,9 +59,28 @@ struct PullLease: Sendable {
             try await runtime.callContainerd("content.v1.Content", "ListStatuses", WireMessage())
             .messages(1)
         for download in downloads where names.contains(download.text(3)) {
-            progress.insert("\(download.text(3)) \(download.number(4))")
+            progress.downloads[download.text(3)] = download.number(4)
         }
         return progress
+    }
+}
+
+/// Changes whenever a pull receives bytes, or finishes or begins to unpack a layer.
+package struct PullProgress: Sendable, Equatable {
+    private let held: Set<String>
+    /// How far each blob has come.
+    fileprivate var downloads: [String: UInt64] = [:]
+
+    init(held: Set<String> = []) { self.held = held }
+
+    /// From the registry, and not from another node.
+    package var isDownloading: Bool {
+        downloads.keys.contains { !$0.hasBytePrefix(PullLease.prefix) }
+    }
+
+    /// It has all its bytes. Within one large layer, nothing else shows that it advances.
+    package var isUnpacking: Bool {
+        downloads.isEmpty && held.contains { $0.hasBytePrefix(ImageInventory.draftPrefix) }
     }
 }
 

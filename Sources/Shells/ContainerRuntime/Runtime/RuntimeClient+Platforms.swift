@@ -1,4 +1,5 @@
 import GRPCCore
+import ImagePlan
 import JSON
 import Kubelet
 import NIOConcurrencyHelpers
@@ -7,9 +8,6 @@ import Objects
 /// What containerd knows of an image's manifests, and CRI does not tell. Another runtime leaves it
 /// unknown.
 extension RuntimeClient {
-    /// The limit of registries.
-    private static let manifestBytesMax: UInt64 = 4 << 20
-
     /// An image has a digest for each way in which it was pulled, such as its index and one
     /// platform's manifest. This puts first the one that the name has resolved to.
     func orderDigests(of image: inout ImageState, for name: String) async {
@@ -56,22 +54,9 @@ extension RuntimeClient {
     }
 
     func readBlob(_ digest: String) async throws -> JSON? {
-        var request: WireMessage = WireMessage()
-        request.append(1, digest)
-        let bytes: [UInt8] = try await connection.serverStreaming(
-            request: ClientRequest(message: request, metadata: Self.containerdMetadata),
-            descriptor: MethodDescriptor(
-                fullyQualifiedService: "containerd.services.content.v1.Content", method: "Read"),
-            serializer: WireSerializer(), deserializer: WireDeserializer(),
-            options: .within(.now + .seconds(5))
-        ) { response in
-            var bytes: [UInt8] = []
-            for try await piece in response.messages {
-                bytes += piece.message(2).bytes
-                if bytes.count > Self.manifestBytesMax { break }
-            }
-            return bytes
-        }
+        let bytes: [UInt8]? = try await ContentStore(.pods, of: self)
+            .bytes(of: digest, count: Int(ImageBlob.documentBytesMax), limit: .seconds(5))
+        guard let bytes else { throw RPCError(code: .notFound, message: "\(digest): not found") }
         return try? JSON(parsing: bytes)
     }
 }

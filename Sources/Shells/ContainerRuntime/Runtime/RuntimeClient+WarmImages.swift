@@ -19,7 +19,8 @@ extension RuntimeClient {
         _ stallLimit: Span
     ) async throws -> ImageState? {
         let task: Task<ImageState?, any Error> = Task {
-            try await pullImage(image, credentials, stallLimit: stallLimit, isResumable: true)
+            try await pullImage(
+                image, credentials, stallLimit: stallLimit, for: ImageNeed(), isResumable: true)
         }
         warmPull.withLockedValue { pull in
             pull.running = (number, task)

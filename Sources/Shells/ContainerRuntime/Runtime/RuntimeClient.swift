@@ -28,6 +28,7 @@ package final class RuntimeClient: Sendable {
     /// The IDs of those whose pulls are under way.
     let pullLeases: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
     let durableImages: NIOLockedValueBox<DurableImages?> = NIOLockedValueBox(nil)
+    let imageSupplier: NIOLockedValueBox<(any ImageSupplier)?> = NIOLockedValueBox(nil)
     package let probeGate: ProbeGate = ProbeGate()
     private let logRotator: LogRotator = LogRotator()
     private let preferredAddress: PreferredAddress = PreferredAddress()
@@ -199,8 +200,8 @@ package final class RuntimeClient: Sendable {
             return .image(try await warmImage(number, image, credentials, request.timeout))
         case .cancelWarmImage(let number): cancelWarmImage(number)
         case .discardPartialPulls: try await discardPartialPulls()
-        case .pullImage(let image, let credentials):
-            return .image(try await pullImage(image, credentials, stallLimit: request.timeout))
+        case .pullImage(let name, let logins, let need):
+            return .image(try await pullImage(name, logins, stallLimit: request.timeout, for: need))
         case .createContainer(let id, let container, let sandbox):
             return .container(id: try await createContainer(container, in: id, sandbox, options))
         case .startContainer(let id, let before):

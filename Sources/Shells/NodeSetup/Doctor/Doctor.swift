@@ -6,6 +6,7 @@ import DaemonProcess
 import Foundation
 import HostNetwork
 import HostSystem
+import Images
 package import NodeConfiguration
 import PKI
 

@@ -114,7 +114,7 @@ enum TraceDigest {
             .containerStatus(let id), .stopSandbox(let id), .removeSandbox(let id),
             .signalContainer(let id, _), .updateResources(let id, _), .removeImage(let id):
             digest.mix(id)
-        case .imageStatus(let image), .pullImage(let image, _), .warmImage(_, let image, _):
+        case .imageStatus(let image), .pullImage(let image, _, _), .warmImage(_, let image, _):
             digest.mix(image)
         case .listState, .execSync, .httpGet, .tcpConnect, .prepare, .removePodDirectory,
             .readTail, .grpcHealth, .listImages, .statistics, .rotateLogs, .readVolumeFile,

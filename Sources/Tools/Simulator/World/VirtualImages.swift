@@ -62,7 +62,7 @@ struct VirtualImages: Sendable {
             return .success(.image(Self.find(image, among: present(knobs))))
         case .warmImage(let number, _, _) where number == cancelled:
             return .failure(RuntimeError(.other, "context canceled"))
-        case .pullImage(let image, _), .warmImage(_, let image, _):
+        case .pullImage(let image, _, _), .warmImage(_, let image, _):
             guard knobs.registryOutages == 0 else {
                 return .failure(RuntimeError(.deadline, "dial tcp: i/o timeout"))
             }

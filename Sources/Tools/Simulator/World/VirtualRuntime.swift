@@ -222,7 +222,7 @@ package struct VirtualRuntime: Sendable {
         case .runSandbox, .stopSandbox:
             return random.span(from: knobs.sandboxMin, to: knobs.sandboxMax)
         case .startContainer: return random.span(from: knobs.startMin, to: knobs.startMax)
-        case .pullImage(let image, _), .warmImage(_, let image, _):
+        case .pullImage(let image, _, _), .warmImage(_, let image, _):
             return images.pullTime(of: image, knobs)
                 ?? random.span(from: knobs.pullMin, to: knobs.pullMax)
         case .stopContainer(let id, let grace):

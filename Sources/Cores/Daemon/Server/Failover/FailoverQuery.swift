@@ -27,7 +27,10 @@ package struct FailoverQuery: Sendable {
     package func response(about node: String?) -> APIResponse {
         let objects = (FailoverForecast.resources + [.configMaps]).lazy.flatMap { resource in
             snapshot.list(.resource(group: resource.group, resource: resource.plural)).lazy
-                .filter { resource != .configMaps || $0.key == Key(ClusterSettings.key) }
+                .filter { key, _ in
+                    resource != .configMaps || key == Key(ClusterSettings.key)
+                        || PushedImage.isRecord(namespace: key.namespace, name: key.name)
+                }
                 .compactMap { key, document -> (ObjectKey, StoredObject)? in
                     ServerCore.stored(document, nil).map {
                         (ObjectKey(resource, namespace: key.namespace, name: key.name), $0)
