@@ -75,28 +75,63 @@ package struct PushedImages: Sendable {
         }
     }
 
-    package func remove(_ text: String, from namespace: String, force: Bool) async throws -> String
+    /// The names of those that no server has.
+    package func lost() async throws -> [String] {
+        let images: [PushedImage] = try await records()
+        let holders: [String: [String]] = images.isEmpty ? [:] : try await holders()
+        return images.filter { holders[$0.digest] == nil }.map {
+            "\($0.podNamespace)/\($0.imageName)"
+        }
+    }
+
+    /// It removes the name from all these namespaces, or from none.
+    package func remove(_ text: String, from namespaces: [String], force: Bool) async throws
+        -> String
     {
         let name: String = try ImagePush.shortName(text)
-        let key: ObjectKey = PushedImage.key(of: name, in: namespace)
-        guard let record = try await records().first(where: { $0.key == key }) else {
-            throw ImageError(
-                "namespace \"\(namespace.escapedForTerminal)\" has no pushed image \(name); see "
-                    + "\"podmesh images list\"")
+        let all: [PushedImage] = try await records()
+        var chosen: [PushedImage] = []
+        for namespace in namespaces {
+            guard
+                let record = all.first(where: { $0.key == PushedImage.key(of: name, in: namespace) }
+                )
+            else {
+                throw ImageError(
+                    "namespace \"\(namespace.escapedForTerminal)\" has no pushed image \(name); "
+                        + "see \"podmesh images list\"")
+            }
+            if !force, let user = try await user(of: record) {
+                throw ImageError(
+                    "\(name) is used by \(user) in namespace \(namespace); delete that first, or "
+                        + "add --force to let its new containers ask a registry for that name")
+            }
+            chosen.append(record)
         }
-        let pods: [Pod] = force ? [] : try await api.list(in: namespace)
-        let users: [String] = pods.filter { pod in
-            !pod.isFinished && !pod.isBeingDeleted
-                && pod.imageNames.contains { PushedImage.key(of: $0, in: namespace) == key }
-        }.map(\.name)
-        guard users.isEmpty else {
-            throw ImageError(
-                "\(name) is used by Pod \(users[0])"
-                    + (users.count > 1 ? " and \(users.count - 1) more" : "")
-                    + "; delete the workload first, or add --force to let its new containers ask "
-                    + "a registry for that name")
+        for record in chosen { try await api.perform(.delete(record.key, uid: record.uid)) }
+        return "Removed \(name) from namespace \(namespaces.joined(separator: ", "))."
+    }
+
+    /// A workload that has no Pods just now counts too.
+    private func user(of record: PushedImage) async throws -> String? {
+        let namespace: String = record.podNamespace
+        let templates: [(Resource, [String])] = [
+            (.deployments, ["spec", "template"]), (.statefulSets, ["spec", "template"]),
+            (.daemonSets, ["spec", "template"]),
+            (.cronJobs, ["spec", "jobTemplate", "spec", "template"]),
+            (.pods, []),
+        ]
+        for (resource, path) in templates {
+            let list: JSON? = try await api.get(ObjectKey(resource, namespace: namespace, name: ""))
+            for item in list?["items"]?.array ?? [] {
+                let pod: Pod = Pod(path.reduce(item) { $0[$1] ?? [:] })
+                guard !pod.isFinished, !pod.isBeingDeleted,
+                    pod.imageNames.contains(where: {
+                        PushedImage.key(of: $0, in: namespace) == record.key
+                    })
+                else { continue }
+                return "\(resource.kind) \(ObjectMeta(item["metadata"] ?? [:]).name)"
+            }
         }
-        try await api.perform(.delete(key, uid: record.uid))
-        return "Removed \(name) from namespace \(namespace)."
+        return nil
     }
 }

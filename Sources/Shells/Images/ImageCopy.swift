@@ -51,6 +51,7 @@ struct ImageCopy: Sendable {
                 }
             }
         }
-        return causes.isEmpty ? "no other server is reachable" : causes.joined(separator: "; ")
+        return causes.isEmpty
+            ? "there is no other server to copy it from" : causes.joined(separator: "; ")
     }
 }

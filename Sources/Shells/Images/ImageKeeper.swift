@@ -115,6 +115,12 @@ package actor ImageKeeper {
                     try await fetch(digest, mayRestore: !isPush, onProgress)
                     lookAgain()
                 }
+                // A push skips the layers that are there, and no other server could mend these.
+                if isPush, await host.liveServers(in: host.observe()).count == 1,
+                    try await !verify(digest)
+                {
+                    throw ImageError("a stored layer was damaged, and is discarded; push again")
+                }
                 holding.onSecured(digest)
             } catch {
                 holding.onFailure(digest, reason(of: error), at: .now)

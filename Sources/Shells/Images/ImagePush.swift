@@ -66,6 +66,7 @@ package struct ImagePush: Sendable {
                     among: Set(nodes.compactMap(\.architecture)).union([ImageHost.architecture]))
                 let holders: [String] = try await store.withLease(PushWorkspace.lease) { store in
                     try await write(archive, from: workspace, to: store)
+                    try await checkContents(of: archive, in: workspace, store)
                     try workspace.empty()
                     return try await hold(archive, among: nodes.filter { !$0.isWorker }.map(\.name))
                 }
@@ -89,11 +90,11 @@ package struct ImagePush: Sendable {
         }
         if holders.count == 1 {
             warnings.append(
-                "\(holders[0]) is the only server, so it has the only copy besides backups")
+                "\(holders[0]) is the only server that is up, so it has the only copy")
         }
         let summary: String =
             "Pushed \(name) (\(archive.digest)) to \(holders.joined(separator: " and ")).\n"
-            + "New Pods in namespace \(owners.map(\.name).joined(separator: " and ")) run it."
+            + "New Pods in namespace \(owners.map(\.name).joined(separator: ", ")) run it."
         return (summary, warnings)
     }
 
@@ -142,6 +143,10 @@ package struct ImagePush: Sendable {
             }
             producer = ["zcat", "--force"]
         } else {
+            guard name.firstMatch(of: /\.(tar|tgz)(\.\w+)?:latest$/) == nil else {
+                throw ImageError(
+                    "give an archive as in \"podmesh images push NAME:TAG --file FILE\"")
+            }
             let engine: ImageEngine = try ImageEngine(having: name)
             (step, producer) = ("Reading \(name) from \(engine.title)", engine.saving(name))
         }
@@ -179,6 +184,26 @@ package struct ImagePush: Sendable {
         }
     }
 
+    /// A node would reject a layer that is not the one that the image's configuration names.
+    private func checkContents(
+        of archive: ImageArchive, in workspace: PushWorkspace, _ store: ContentStore
+    ) async throws {
+        let label: String = "containerd.io/uncompressed"
+        for (layer, expected) in archive.variants.flatMap({ zip($0.layers, $0.diffIDs) })
+        where layer.digest != expected && !layer.mediaType.hasByteSuffix("zstd") {
+            var found: String? = try await store.labels(of: layer.digest)[label]
+            if found == nil, case .file(let path) = archive.sources[layer.digest] {
+                progress("Checking the layers", 0, nil)
+                found = try workspace.uncompressedDigest(of: path)
+                try await store.add(labels: [label: found ?? ""], to: layer.digest)
+            }
+            guard found ?? expected == expected else {
+                throw ImageArchive.damage(
+                    "the layer \(layer.digest) is not the one that the image names")
+            }
+        }
+    }
+
     private static func send(
         _ source: ImageArchive.Source?, in workspace: PushWorkspace, to sink: ContentStore.Sink
     ) async throws {
@@ -200,6 +225,8 @@ package struct ImagePush: Sendable {
                 try await hold(archive, on: server)
                 holders.append(server)
             } catch {
+                // Two servers tolerate no failure anyway.
+                guard servers.count > 2 || reason(of: error) != ImageService.absence else { break }
                 causes.append("\n    \(server): \(reason(of: error))")
             }
         }

@@ -24,6 +24,8 @@ package final class ImageService: Sendable {
     static let header: String = "podmesh-image"
     /// A blob's label that holds an ``ImageOffer/Audience`` has a token after this.
     static let grantPrefix: String = "podmesh.io/access."
+    /// The response about a node that is not alive.
+    static let absence: String = "it is down"
     /// A worker with more under way downloads from the registry.
     private static let workerRequestsMax: Int = 32
 
@@ -136,7 +138,7 @@ package final class ImageService: Sendable {
         guard let node = request.node, node != host.name else { return nil }
         guard !host.isWorker, let link = await host.link(to: node, in: host.observe()),
             !link.isWorker || request.pushedDigest == nil
-        else { throw StatusError(.serviceUnavailable, "it is down") }
+        else { throw StatusError(.serviceUnavailable, Self.absence) }
         return link
     }
 

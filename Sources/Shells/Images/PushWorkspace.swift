@@ -137,6 +137,13 @@ package final class PushWorkspace: ImageArchive.Files, Sendable {
         return try SystemFile.bytes(of: location(of: path))
     }
 
+    func uncompressedDigest(of path: String) throws -> String {
+        try run(#"zcat --force <"$1" | sha256sum >"$2""#, [location(of: path), "\(root)/sum"]) {
+            _ in
+        }
+        return "sha256:" + (try SystemFile.text(of: "\(root)/sum")).prefix(64)
+    }
+
     package func uncompressed(_ path: String) throws -> String {
         let start: [UInt8] = try File(opening: location(of: path), O_RDONLY).read(countMax: 2)
         guard start == [0x1F, 0x8B] else { return path }

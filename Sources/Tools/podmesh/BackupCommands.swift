@@ -73,7 +73,14 @@ struct BackupCommand: AsyncParsableCommand {
         @OptionGroup var machine: Machine
         @OptionGroup var claim: Claim
 
-        func run() async throws { try await machine.administration().backUp(claim.key) }
+        func run() async throws {
+            try await machine.administration().backUp(claim.key)
+            guard claim.key == nil else { return }
+            for image in try await PushedImages(machine.machine.read()).lost() {
+                remark(
+                    "warning: the backup lacks the pushed image \(image); see \"podmesh doctor\"\n")
+            }
+        }
     }
 
     struct List: AsyncParsableCommand {

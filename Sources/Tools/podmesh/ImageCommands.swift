@@ -67,10 +67,10 @@ struct ImagesCommand: AsyncParsableCommand {
         @Argument(help: ArgumentHelp("The name that it was pushed under.", valueName: "name:tag"))
         var name: String
 
-        @Option(name: .shortAndLong, help: "The namespace.")
-        var namespace: String = "default"
+        @Option(name: .shortAndLong, help: "A namespace to remove it from; can be repeated.")
+        var namespace: [String] = ["default"]
 
-        @Flag(help: "Remove it although Pods use it.")
+        @Flag(help: "Remove it although workloads use it.")
         var force: Bool = false
 
         func run() async throws {

@@ -13,7 +13,9 @@ final class ProgressLine: @unchecked Sendable {
             let isNew: Bool = step != self.step
             if isNew { finishStep() }
             let whole: String = total.map { " of \(megabytes($0))" } ?? ""
-            (self.step, text) = (step, bytes > 0 ? "\(step): \(megabytes(bytes))\(whole) MB" : step)
+            (self.step, text) = (
+                step, bytes >= 50_000 ? "\(step): \(megabytes(bytes))\(whole) MB" : step
+            )
             let pause: Duration = isTerminal ? .milliseconds(100) : .seconds(2)
             if isNew || shownAt + pause < .now { write() }
         }

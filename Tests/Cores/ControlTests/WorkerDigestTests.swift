@@ -46,6 +46,16 @@ import Testing
         #expect(origin.digests == ["app:1": "sha256:1"] && origin.isTrusted == !isWorker)
     }
 
+    @Test func `a worker that takes over a server's Node loses its role`() {
+        var cluster = ControlHarness.cluster()
+        let node = ObjectKey(.nodes, name: "machine-2")
+        cluster.must(.patch(node, ["metadata": ["labels": [Node.controlPlaneLabel: "true"]]]))
+        cluster.must(.patch(node, ["metadata": ["labels": [Node.workerLabel: "true"]]]))
+        cluster.settle()
+        let roles = Node(cluster.api[node] ?? [:]).metadata.labels.keys
+        #expect(roles.filter { $0.hasPrefix("node-role") } == ["node-role.kubernetes.io/worker"])
+    }
+
     @Test func `a worker's gains no trust from a successor that has not run`() {
         let first = Pod(["spec": Self.spec, "status": Self.status(Self.id)])
         var second = Pod(["spec": Self.spec]).with(origin: PodOrigin(after: first))

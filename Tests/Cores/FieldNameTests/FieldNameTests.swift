@@ -43,7 +43,7 @@ import Testing
         ("PodLifecycle+Resize", "the kubelet's own record", "pod"),
         ("AutoscalerMetric", "`status` is a MetricStatus", "type current container"),
         ("StatusError", "`status` is a Status", "kind apiVersion metadata status details code"),
-        ("UnsupportedImages", "architectures", "amd64 arm64"),
+        ("Node+Platforms", "architectures", "amd64 arm64"),
         ("Node+Worker", "the node's record", "wireGuardKey"),
         ("GoDuration", "units", "ns us µs μs ms s m h"),
         ("CronTimes", "macros", "@yearly @annually @monthly @weekly @daily @midnight @hourly"),

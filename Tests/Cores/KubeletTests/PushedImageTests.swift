@@ -86,6 +86,18 @@ import Testing
         #expect(run == [1, 1, 2])
     }
 
+    @Test func `nor does a restart replace a registry's image with a push`() {
+        world.runtime.behaviours["web"] = .init(runsFor: .seconds(30), exitCode: 1)
+        world.runtime.registry.insert("shop")
+        start(policy: "IfNotPresent")
+        push(1)
+        world.run(for: .seconds(45))
+        #expect(run == [0, 0])
+        world.runtime.images.remove("shop")
+        world.run(for: .seconds(40))
+        #expect(run == [0, 0, 1])
+    }
+
     @Test(arguments: ["shop", digest(1), reference(1)])
     func `another namespace gets it under no name`(image: String) {
         push(1)

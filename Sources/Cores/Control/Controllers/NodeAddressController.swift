@@ -9,8 +9,18 @@ package enum NodeAddressController: Controller {
         affectedBy change: ObjectChange, in state: ClusterState
     ) -> [ObjectKey] {
         guard change.key.resource == .nodes else { return [] }
-        let podCIDR = change.new.map { Node($0.parse()).podCIDR ?? "" }
-        return podCIDR == "" || podCIDR == nil ? [ClusterState.wholeCluster] : []
+        guard let node = change.new.map({ Node($0.parse()) }) else {
+            return [ClusterState.wholeCluster]
+        }
+        return node.podCIDR ?? "" == "" || hasServerRole(node) ? [ClusterState.wholeCluster] : []
+    }
+
+    private static let workerRole: String = "node-role.kubernetes.io/worker"
+
+    /// After a restore, a worker may join under the name of a server whose Node is still there.
+    private static func hasServerRole(_ node: Node) -> Bool {
+        node.isWorker && node.metadata.labels[Node.controlPlaneLabel] != nil
+            && node.metadata.labels[workerRole] == nil
     }
 
     package static func reconcile(
@@ -20,7 +30,13 @@ package enum NodeAddressController: Controller {
         var taken: Set<String> = []
         var without: [ObjectRecord] = []
         for record in state.records(.nodes) {
-            if let network = Node(record.parse()).podCIDR, !network.isEmpty {
+            let node: Node = Node(record.parse())
+            if hasServerRole(node) {
+                let labels: JSON = [Node.controlPlaneLabel: .null, workerRole: "true"]
+                result.propose(
+                    .patch(record.key, ["metadata": ["labels": labels]]), why: "it is a worker")
+            }
+            if let network = node.podCIDR, !network.isEmpty {
                 taken.insert(network)
             } else if !record.isBeingDeleted {
                 without.append(record)
@@ -42,9 +58,7 @@ package enum NodeAddressController: Controller {
             // Kubelets may keep Secrets for so many seconds; podmesh's hear of each change.
             let annotations: JSON = ["node.alpha.kubernetes.io/ttl": "0"]
             // Here, because a kubelet may not give itself a role, and this happens once a Node.
-            let role: String =
-                Node(record.parse()).isWorker
-                ? "node-role.kubernetes.io/worker" : Node.controlPlaneLabel
+            let role: String = Node(record.parse()).isWorker ? workerRole : Node.controlPlaneLabel
             let labels: JSON = .object([role: .string(record.labels[role] ?? "true")])
             result.propose(
                 .patch(

@@ -30,10 +30,16 @@ extension PodLifecycle {
     mutating func followPushes(_ index: Int, _ turn: PodTurn) {
         let container: ContainerTrack = containers[index]
         var wanted: String? = pushedImage(named: container.spec.image, turn.sources)
-        if wanted != nil, let last = container.instance, PushedImage.isReference(last.imageID),
+        if wanted != nil, let last = container.instance, !last.imageID.isEmpty,
             last.imageID != container.missingImage, last.hash == PodLabels.hash(of: container.spec)
         {
-            wanted = last.imageID
+            // The runtime may report a push by another repository that has the same image.
+            let isOfName: Bool =
+                ImageReference.digest(last.imageID) == nil
+                || ImageReference.repository(last.imageID)
+                    == ImageReference.repository(container.spec.image)
+            if isOfName { wanted = nil }
+            if PushedImage.isReference(last.imageID) { wanted = last.imageID }
         }
         guard wanted != container.pushedImage else { return }
         containers[index].pushedImage = wanted

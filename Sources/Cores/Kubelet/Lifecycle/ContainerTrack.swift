@@ -75,7 +75,7 @@ struct ContainerTrack: Sendable {
     var imageAsked = ""
     /// The reference of the pushed image that takes the place of the spec's.
     var pushedImage: String?
-    /// An earlier push that the container has run, and that has left the node since.
+    /// What the container has run before the newest push, if that has left the node since.
     var missingImage: String?
     /// What to run if the pull under way does not deliver.
     var fallback: ImageFallback?

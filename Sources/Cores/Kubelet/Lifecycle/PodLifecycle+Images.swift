@@ -67,9 +67,9 @@ extension PodLifecycle {
                 "Container image \"\(name)\" already present on machine and can be accessed "
                     + "by the pod",
                 container: container)
-        case .success(.image)
-        where container.pushedImage != nil && wanted != pushedImage(named: name, turn.sources):
-            containers[index].missingImage = wanted
+        case .success(.image(nil))
+        where container.pushedImage != pushedImage(named: name, turn.sources):
+            containers[index].missingImage = container.instance?.imageID
         case .success(.image)
         where container.spec.imagePullPolicy == "Never" && container.pushedImage == nil:
             // Nobody learns here which images others have pulled.

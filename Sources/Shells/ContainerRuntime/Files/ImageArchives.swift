@@ -3,6 +3,7 @@ import Glibc
 import HostSystem
 package import Logging
 import NIOConcurrencyHelpers
+import Objects
 
 /// Imports the image archives of some directories, for nodes without a registry.
 ///
@@ -48,6 +49,21 @@ package struct ImageArchives: Sendable {
             "sh", ["-c", script, "sh", path, runtime.endpoint], limit: .minutes(30))
     }
 
+    /// An OCI archive may have a name such as `shop:1`, under which CRI does not look.
+    private static func complete(_ names: [String], in runtime: RuntimeClient) throws(ShellError) {
+        for name in names
+        where !name.containsBytes("sha256:") && ImageReference.fault(in: name) == nil {
+            let full: String = ImageReference.listed(name)
+            guard full != name else { continue }
+            try SystemCommand.run(
+                "ctr",
+                [
+                    "--address", runtime.endpoint, "--namespace", "k8s.io", "images", "tag",
+                    "--force", name, full,
+                ])
+        }
+    }
+
     /// Imports the archives that appear later, each once it has stopped growing.
     package func watch(with runtime: RuntimeClient, _ logger: Logger, warn: (String) -> Void) async
     {
@@ -73,8 +89,12 @@ package struct ImageArchives: Sendable {
     private func add(_ file: Archive, to runtime: RuntimeClient, _ logger: Logger) async -> String?
     {
         do {
+            let store: ContentStore = ContentStore(.pods, of: runtime)
+            let before: [String: String] = try await store.images()
+            try await onThreadOfItsOwn { try Self.importArchive(file.path, into: runtime) }
+            let added: [String] = try await store.images().filter { before[$0] != $1 }.map(\.key)
             try await onThreadOfItsOwn {
-                try Self.importArchive(file.path, into: runtime)
+                try Self.complete(added, in: runtime)
                 logger.info("imported image archive", metadata: ["file": "\(file.path)"])
                 mkdir(GuardFile.folder, 0o755)
                 try File(opening: Self.record, O_WRONLY | O_CREAT | O_APPEND)
@@ -82,7 +102,7 @@ package struct ImageArchives: Sendable {
             }
         } catch {
             let cause: String = (error as? ShellError)?.underlying ?? "\(error)"
-            let advice: String = "expected an OCI or Docker .tar or .tar.gz"
+            let advice: String = "expected an OCI or Docker .tar or .tar.gz for this architecture"
             logger.error(
                 "cannot import image archive; \(advice)",
                 metadata: ["file": "\(file.path)", "error": "\(cause)"])

@@ -82,7 +82,15 @@ def downloaded(name):
 class Image:
     """busybox with /version, and a layer of random bytes that images of one base share."""
 
-    def __init__(self, version, megabytes=0, base=None, change=0, architecture=ARCHITECTURE):
+    def __init__(
+        self,
+        version,
+        megabytes=0,
+        base=None,
+        change=0,
+        architecture=ARCHITECTURE,
+        is_misnamed=False,
+    ):
         self.version = version
         self.directory = base.directory if base else Path(tempfile.mkdtemp(dir=WORK))
         (self.directory / "blobs/sha256").mkdir(parents=True, exist_ok=True)
@@ -90,6 +98,8 @@ class Image:
         if megabytes:
             self.layers.append(self.add_layer({"ballast": megabytes * MB}))
         self.layers.append(self.add_layer({"version": version.encode(), "change": change}))
+        if is_misnamed:
+            self.layers[-1] = self.layers[-1][0], self.layers[0][1]
         command = ["sh", "-c", "trap exit TERM; httpd -p 8080 -h /; sleep 9999 & wait"]
         configuration = {
             "architecture": architecture,

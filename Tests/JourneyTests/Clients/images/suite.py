@@ -115,7 +115,7 @@ def getting_started():
     eventually("Podman's serves", lambda: shell(fetch, "machine-2", says="Podman"))
     shell("podmesh images push other", "machine-2", fails=True, says="in Docker or Podman")
     shell("pkill dockerd", "machine-2")
-    shell("podmesh images remove shop", fails=True, says="is used by Pod shop-")
+    shell("podmesh images remove shop", fails=True, says="is used by Deployment shop")
     kubectl("delete", "service,deployment", "shop", "--cascade=foreground")
     shell(example("guides/images.md", "images remove"), says="Removed")
     equal(listing(), {})
@@ -155,6 +155,15 @@ def archives():
     equal(downloaded("app"), 0)
     clear()
 
+    kubectl("create", "namespace", "nightly")
+    both = "--namespace default --namespace nightly"
+    push("job", Image("job"), options=both)
+    Kubectl("nightly")("create", "cronjob", "job", "--image=job", "--schedule=0 0 29 2 *")
+    shell(f"podmesh images remove job {both}", fails=True, says="CronJob job")
+    equal(len([name for name in listing() if "job" in name]), 2)
+    shell(f"podmesh images remove job {both} --force")
+    equal([name for name in listing() if "job" in name], [])
+
 
 @check
 def refusals():
@@ -175,6 +184,7 @@ def refusals():
         spoil(WORK / Path(path).name)
         refuse(f"kept --file {path}", "the archive is damaged")
     refuse(f"kept --file {Image('z', architecture='s390x').archive()}", "is for linux/s390x")
+    refuse(f"kept --file {Image('liar', is_misnamed=True).archive()}", "is not the one")
     refuse("kept --file /etc/passwd", "expected a complete")
     refuse("kept --file /nothing", "No such file")
     refuse("kept --file - </dev/null", "cannot read the archive")
@@ -370,6 +380,10 @@ def directory():
     steps = example("guides/images.md", "/var/lib/podmesh/images")
     shell(steps.replace("app.tar", Image("copied").archive("docker")), WORKER)
     expect_version("copied", "copied", 1)
+    Image("short").copy(f"oci-archive:{WORK}/short.tar:short:1")
+    shell(steps.replace("app.tar", f"{SHARED}/short.tar"), WORKER)
+    create_pods("short", "short:1", [WORKER], policy="Never")
+    expect_version("short", "short", 1)
     shell("echo nonsense >/var/lib/podmesh/images/bad.tar", WORKER)
     eventually("a warning", lambda: "bad.tar" in kubectl("get", "events"))
     shell("rm /var/lib/podmesh/images/*", WORKER)
@@ -412,9 +426,19 @@ def backups():
     shell(f"kubectl delete node machine-1 machine-2 {WORKER}", "machine-3")
     version = "kubectl exec --namespace shop deployment/saved -- cat /version"
     eventually("it runs again", lambda: shell(version, "machine-3") == "saved", within=120)
-    expect("is the only server" in push("alone", Image("alone"), "machine-3"))
-    # A server that has yet to copy it.
+
+    image = Image("alone", 5)
+    expect("is the only server" in push("alone", image, "machine-3"))
+    spoil(on_disk("machine-3", f"{BLOBS}/{image.ballast}"))
+    again = f"podmesh images push alone --file {image.archive()}"
+    shell(again, "machine-3", fails=True, says="push again")
+    shell("podmesh backup now", "machine-3", says="lacks the pushed image default/alone")
+    shell(again, "machine-3")
+    equal(sha256(on_disk("machine-3", f"{BLOBS}/{image.ballast}"))[7:], image.ballast)
+
+    # A second server that is down.
     shell("kubectl create --filename - <<END\n" + json.dumps(NEW_SERVER) + "\nEND", "machine-3")
+    shell(again, "machine-3", says="the only server that is up")
     shell("podmesh reset --yes", "machine-3", fails=True, says="has the only copy")
 
 
