@@ -192,6 +192,10 @@ def refusals():
     refuse(f"Kept --file {path}", "must be lowercase")
     refuse(f"kept --file {path} --namespace none", 'no namespace "none"')
     refuse(f"kept --file {path}", "run the command on a server", WORKER)
+    metadata = {"name": "old", "annotations": {"podmesh.io/version": "0.17.0"}}
+    kubectl("create", "--filename=-", stdin=json.dumps(NEW_SERVER | {"metadata": metadata}))
+    refuse(f"kept --file {path}", "node old runs podmesh 0.17.0")
+    kubectl("delete", "node", "old")
 
     fill = "cd /var/lib; fallocate -l $(($(df -B 1 --output=avail . | tail -1) - 500000000)) fill"
     try:
