@@ -14,7 +14,7 @@ extension JourneyTests {
 
         @Test(arguments: [
             "two_runtimes", "getting_started", "archives", "secrecy", "sharing", "directory",
-            "damaged_copies", "power_cuts",
+            "excluded_worker", "damaged_copies", "power_cuts",
         ])
         func `Pods run what was pushed or published`(check: String) async throws {
             try await Self.run(check)

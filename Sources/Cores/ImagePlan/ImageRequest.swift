@@ -50,8 +50,11 @@ package struct ImageRequest: Sendable, Codable {
 
     /// A worker may ask only about the images of a Pod that is bound to it, and about its warm
     /// images. It creates mirror Pods itself, so they count for nothing.
+    ///
+    /// It gets no list of a registry image's blobs. By naming a layer, it shows that the registry
+    /// has given it the manifest, which may depend on its address as well as on its login.
     package func isAllowed(toWorker worker: String, in snapshot: Snapshot) -> Bool {
-        guard action != .hold, action != .held,
+        guard action != .hold, action != .held, action != .offer || pushedDigest != nil,
             Node.runnableArchitectures[architecture ?? ""] != nil
         else { return false }
         guard pod.count == 2 else {
@@ -82,7 +85,7 @@ package struct ImageOffer: Sendable, Codable {
 
     package let blobs: [ImageBlob]
     /// By the tokens of the logins with which the registry has given it out.
-    package var grants: [String: Audience]
+    package let grants: [String: Audience]
 
     private static let blobsMax: Int = 4_096
 
@@ -98,6 +101,16 @@ package struct ImageOffer: Sendable, Codable {
     }
 
     package var isValid: Bool { blobs.count <= Self.blobsMax && blobs.allSatisfy(\.isValid) }
+
+    /// A manifest or a configuration would tell a worker the layers' digests.
+    package func blob(_ digest: String, for request: ImageRequest, ofWorker isWorker: Bool)
+        -> ImageBlob?
+    {
+        blobs.first {
+            $0.digest == digest
+                && (!isWorker || request.pushedDigest != nil || $0.mediaType.containsBytes(".tar"))
+        }
+    }
 
     package func admits(_ request: ImageRequest, ofWorker isWorker: Bool) -> Bool {
         request.pushedDigest != nil

@@ -24,14 +24,26 @@ struct ImageCopy: Sendable {
             try await configuration.requireRoom(
                 for: missing.bytes * roomFactor, in: store.directory())
         }
+        var absence: ImageLink.Absence?
         for blob in missing {
-            var request: ImageRequest = request
-            request.action = .blob(digest: blob.digest)
-            try await store.write(blob) { [request] sink in
-                try await link.stream(request) { bytes in
-                    try onProgress(bytes.count)
-                    try await sink(bytes)
-                }
+            do {
+                try await copy(blob, request, from: link)
+            } catch let error as ImageLink.Absence {
+                // It may still have the others.
+                absence = error
+            }
+        }
+        if let absence { throw absence }
+    }
+
+    private func copy(_ blob: ImageBlob, _ request: ImageRequest, from link: ImageLink) async throws
+    {
+        var request: ImageRequest = request
+        request.action = .blob(digest: blob.digest)
+        try await store.write(blob) { [request] sink in
+            try await link.stream(request) { bytes in
+                try onProgress(bytes.count)
+                try await sink(bytes)
             }
         }
     }

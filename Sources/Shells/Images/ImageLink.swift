@@ -13,6 +13,11 @@ import OutboundHTTP
 
 /// The client of one node's ``ImageService``.
 struct ImageLink: Sendable {
+    /// The node works, and lacks what it was asked for.
+    struct Absence: Error, CustomStringConvertible {
+        let description: String
+    }
+
     private static let connectTime: TimeAmount = .seconds(2)
     private static let responseBytesMax: Int = 2 << 20
 
@@ -86,7 +91,8 @@ struct ImageLink: Sendable {
         }
         if let rejection {
             let message: String = AdministrationClient.message(in: rejection)
-            throw ImageError(String(message.prefix(500)).escapedForTerminal)
+            let text: String = String(message.prefix(500)).escapedForTerminal
+            throw rejection.code == 404 ? Absence(description: text) : ImageError(text)
         }
         try await take(piece)
     }

@@ -110,7 +110,7 @@ package final class ImageService: Sendable {
         case .offer: try await send(encode(offer(request, for: caller, from: source)))
         case .blob(let digest):
             let offer: ImageOffer = try await offer(request, for: caller, from: source)
-            guard let blob = offer.blobs.first(where: { $0.digest == digest }) else {
+            guard let blob = offer.blob(digest, for: request, ofWorker: caller.isWorker) else {
                 throw StatusError(.notFound, "the image has no such blob")
             }
             if let source { return try await source.stream(request.forSource, into: send) }
@@ -158,7 +158,7 @@ package final class ImageService: Sendable {
     {
         var question: ImageRequest = request.forSource
         question.action = .offer
-        var offer: ImageOffer
+        let offer: ImageOffer
         if let source {
             try requireSharing()
             offer = try await source.ask(question)
@@ -167,11 +167,9 @@ package final class ImageService: Sendable {
         } else {
             offer = try await ownOffer(request)
         }
-        guard caller.isWorker else { return offer }
-        guard offer.admits(request, ofWorker: true) else {
+        guard !caller.isWorker || offer.admits(request, ofWorker: true) else {
             throw StatusError(.forbidden, "it has pulled the image with another login")
         }
-        offer.grants = [:]
         return offer
     }
 
@@ -189,9 +187,9 @@ package final class ImageService: Sendable {
                 rawValue: value)
         }
         var blobs: [ImageBlob] = []
-        // containerd may be set to discard the layers that it has unpacked.
+        // containerd downloads no layer that it has unpacked, and may be set to discard the others.
         for blob in tree.blobs(for: request.architecture) {
-            if request.action != .offer {
+            if request.action != .offer, request.action != .blob(digest: blob.digest) {
                 blobs.append(blob)
             } else if try await store.has(blob.digest) {
                 blobs.append(blob)
@@ -223,16 +221,16 @@ package final class ImageService: Sendable {
         }
         guard !verdict.mustWait, report == .asking || report == .hurrying else { return verdict }
         let view: ImageHost.View = await host.observe()
+        let live: Set<String> = Set(
+            host.liveServers(in: view) + (report == .asking ? view.peers.map(\.name.text) : [])
+        ).subtracting([caller.name])
+        var sources: [String] = verdict.sources.filter(live.contains)
         // A node that has the name may have a newer image under it than those that list it.
-        let listed: [String] =
-            isPresent
-            ? [] : view.daemon.snapshot.nodes(listing: request.image, architecture: architecture)
-        var live: Set<String> = Set(
-            host.liveServers(in: view) + (report == .asking ? view.peers.map(\.name.text) : []))
-        live.remove(caller.name)
-        verdict.sources = Array(
-            (verdict.sources + listed).filter { live.remove($0) != nil }.prefix(
-                PullTurns.sourcesMax))
+        if sources.isEmpty, !isPresent {
+            sources = view.daemon.snapshot.nodes(listing: request.image, architecture: architecture)
+                .filter(live.contains)
+        }
+        verdict.sources = Array(sources.prefix(PullTurns.sourcesMax))
         return verdict
     }
 

@@ -31,9 +31,11 @@ struct SharedPull: Sendable {
 
     init(_ pull: ImagePull, _ request: ImageRequest, _ host: ImageHost, _ view: ImageHost.View) {
         (self.pull, self.request, self.host, self.view) = (pull, request, host, view)
+        var asking: ImageRequest = request
+        asking.action = .turn(.asking, isPresent: false)
         // A worker's static Pod would only wait for each server's rejection.
         let mayAsk: Bool =
-            !host.isWorker || request.isAllowed(toWorker: host.name, in: view.daemon.snapshot)
+            !host.isWorker || asking.isAllowed(toWorker: host.name, in: view.daemon.snapshot)
         let names: [String] = ImageHolding.rank(host.liveServers(in: view), for: request.image)
         servers = NIOLockedValueBox(
             names.prefix(mayAsk && !view.peers.isEmpty ? Self.serversMax : 0)
@@ -92,13 +94,34 @@ struct SharedPull: Sendable {
         while verdict?.mustWait == true { verdict = await tell(.asking) }
         if verdict?.hasTurn == true { heartbeats = Task { try await sendHeartbeats() } }
         do {
-            _ = await copy(from: verdict?.sources ?? [])
+            let sources: [String] = verdict?.sources ?? []
+            if host.isWorker, !sources.isEmpty, let outcome = try await fetchManifest() {
+                return outcome
+            }
+            _ = await copy(from: sources)
             try Task.checkCancellation()
             local.letOthersGoOn(request.image)
             return try await pull.fromRegistry()
         } catch {
             Task { await tell(.failed) }
             throw error
+        }
+    }
+
+    /// Pulls only until the layers are known, unless the pull ends before it downloads one.
+    private func fetchManifest() async throws -> ImagePull.Outcome? {
+        try await withThrowingTaskGroup(of: ImagePull.Outcome?.self) { group in
+            group.addTask { try await pull.fromRegistry() }
+            group.addTask {
+                while true {
+                    try await Task.sleep(for: .milliseconds(20))
+                    if await pull.progress()?.isDownloading == true, await pull.layers() != nil {
+                        return nil
+                    }
+                }
+            }
+            defer { group.cancelAll() }
+            return try await group.next() ?? nil
         }
     }
 
@@ -170,13 +193,7 @@ struct SharedPull: Sendable {
         }
         var request: ImageRequest = host.isWorker ? request : request.forSource
         request.node = source
-        let offer: ImageOffer = try await link.ask(request)
-        // For a worker, the server has checked that.
-        guard host.isWorker || offer.admits(self.request, ofWorker: false) else {
-            throw ImageError("it has pulled the image with another login")
-        }
-        let present: String? = await pull.store.digest(ofImage: request.image)
-        guard offer.blobs.first?.digest != present else { return false }
+        guard let offer = try await offer(of: link, request) else { return false }
         var copy: ImageCopy = ImageCopy(
             configuration: host.configuration, store: pull.store, roomFactor: Self.roomFactor)
         if link.isWorker || link.node != source {
@@ -186,5 +203,16 @@ struct SharedPull: Sendable {
         }
         try await copy.run(offer, request, from: link)
         return true
+    }
+
+    /// Nil if there is nothing to copy. For a worker, the server checks each layer's request.
+    private func offer(of link: ImageLink, _ question: ImageRequest) async throws -> ImageOffer? {
+        if host.isWorker { return await pull.layers().map { ImageOffer(blobs: $0) } }
+        let offer: ImageOffer = try await link.ask(question)
+        guard offer.admits(request, ofWorker: false) else {
+            throw ImageError("it has pulled the image with another login")
+        }
+        let present: String? = await pull.store.digest(ofImage: request.image)
+        return offer.blobs.first?.digest == present ? nil : offer
     }
 }

@@ -11,6 +11,7 @@ import Testing
     private static let digest = "sha256:" + String(repeating: "1", count: 64)
     private static let pushed = PushedImage.reference(to: digest)
     private static let hub = "docker.io/library/shop:latest"
+    private static let blob = ImageRequest.Action.blob(digest: digest)
     private var store = StoreCore()
 
     init() {
@@ -34,7 +35,7 @@ import Testing
         change(&pod)
         let key = ObjectKey(.pods, namespace: namespace, name: "pod")
         put(key, pod)
-        return [Self.pushed, Self.hub].filter { allows(.offer, $0, for: key) }
+        return [Self.pushed, Self.hub].filter { allows(Self.blob, $0, for: key) }
     }
 
     private func allows(_ action: ImageRequest.Action, _ image: String, for pod: ObjectKey? = nil)
@@ -63,9 +64,22 @@ import Testing
     @Test mutating func `without a Pod, only its own warm images do`() {
         let image = WarmImage(reference: Self.hub, sizeBytes: 1, namespace: "own", pullSecrets: [])
         put(WarmImageList.key(ofNode: "other"), WarmImageList.patch([image], of: "uid"))
-        #expect(!allows(.offer, Self.hub))
+        #expect(!allows(Self.blob, Self.hub))
         put(WarmImageList.key(ofNode: "w"), WarmImageList.patch([image], of: "uid"))
-        #expect(allows(.offer, Self.hub) && !allows(.offer, Self.pushed))
+        #expect(allows(Self.blob, Self.hub) && !allows(Self.blob, Self.pushed))
+    }
+
+    @Test mutating func `only the registry tells a worker an image's layers`() {
+        #expect(images(in: "other") == [Self.hub])
+        #expect(!allows(.offer, Self.hub, for: ObjectKey(.pods, namespace: "other", name: "pod")))
+        let request = ImageRequest(Self.blob, about: Self.hub)
+        let kinds = ["index.v1+json", "manifest.v1+json", "config.v1+json", "layer.v1.tar+gzip"]
+        let given = kinds.filter {
+            let blob = ImageBlob(
+                mediaType: "application/vnd.oci.image.\($0)", digest: Self.digest, size: 1)
+            return ImageOffer(blobs: [blob]).blob(Self.digest, for: request, ofWorker: true) != nil
+        }
+        #expect(given == ["layer.v1.tar+gzip"])
     }
 
     @Test func `a copy takes the login that the registry has accepted`() {
@@ -79,7 +93,7 @@ import Testing
         #expect(offer.admits(own, ofWorker: true) && own.forSource.tokens.isEmpty)
         #expect(!offer.admits(request(Self.hub, "wrong"), ofWorker: true))
         #expect(!offer.admits(request("other", "right"), ofWorker: false))
-        offer.grants[own.tokens[0]] = .servers
+        offer = ImageOffer(blobs: [], grants: [own.tokens[0]: .servers])
         #expect(offer.admits(own, ofWorker: false) && !offer.admits(own, ofWorker: true))
     }
 

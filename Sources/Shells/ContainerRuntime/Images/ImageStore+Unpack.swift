@@ -26,6 +26,10 @@ extension ContentStore {
         }
     }
 
+    func hasSnapshot(_ name: String, of snapshotter: String) async -> Bool {
+        (try? await call("snapshots.v1.Snapshots", "Stat", .texts(snapshotter, name))) != nil
+    }
+
     private func unpack(
         _ layer: ImageBlob, expecting diffID: String, as name: String, on parent: String,
         with snapshotter: String
@@ -34,7 +38,7 @@ extension ContentStore {
         var hold: WireMessage = .texts(lease ?? "")
         hold.append(2, WireMessage.texts(name, "snapshots/\(snapshotter)").bytes)
         try await call("leases.v1.Leases", "AddResource", hold)
-        if (try? await call(service, "Stat", .texts(snapshotter, name))) != nil { return }
+        if await hasSnapshot(name, of: snapshotter) { return }
         let key: String = "\(ImageInventory.draftPrefix)podmesh-\(UInt64.random(in: 0...(.max)))"
         var request: WireMessage = WireMessage()
         request.append(1, layer.descriptor.bytes)

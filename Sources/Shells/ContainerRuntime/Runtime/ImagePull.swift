@@ -1,5 +1,6 @@
 import Base
 import GRPCCore
+package import ImagePlan
 package import Kubelet
 import SwiftProtobuf
 
@@ -36,6 +37,21 @@ package struct ImagePull: Sendable {
     }
 
     package func progress() async -> PullProgress? { try? await lease?.progress() }
+
+    /// Those of the registry's manifest that the node has yet to unpack; nil until that and the
+    /// configuration have arrived.
+    package func layers() async -> [ImageBlob]? {
+        guard let manifest = await progress()?.manifest,
+            let variant = try? await store.tree(of: manifest)?.variants.first,
+            let snapshotter = try? await ImageStore(of: runtime).snapshotter
+        else { return nil }
+        var layers: [ImageBlob] = []
+        for (layer, name) in zip(variant.layers, ImageInventory.chainIDs(of: variant.diffIDs))
+        where await !store.hasSnapshot(name, of: snapshotter) {
+            layers.append(layer)
+        }
+        return layers
+    }
 
     /// Takes as long as the pull advances. Throws the registry's last response when that accepts
     /// none of the logins.

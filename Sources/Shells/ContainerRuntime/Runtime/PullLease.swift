@@ -51,8 +51,10 @@ struct PullLease: Sendable {
         for blob in held where blob.text(2) == "content" {
             let info: WireMessage? = try? await runtime.callContainerd(
                 "content.v1.Content", "Info", .texts(blob.text(1)))
-            for digest in (info?.message(1).map(5) ?? [:]).values {
-                names.insert("layer-\(digest)")
+            let labels: [String: String] = info?.message(1).map(5) ?? [:]
+            for digest in labels.values { names.insert("layer-\(digest)") }
+            if labels["containerd.io/gc.ref.content.config"] != nil {
+                progress.manifest = blob.text(1)
             }
         }
         let downloads: [WireMessage] =
@@ -70,6 +72,8 @@ package struct PullProgress: Sendable, Equatable {
     private let held: Set<String>
     /// How far each blob has come.
     fileprivate var downloads: [String: UInt64] = [:]
+    /// The digest of the manifest that the registry has sent for this platform.
+    fileprivate(set) var manifest: String?
 
     init(held: Set<String> = []) { self.held = held }
 

@@ -1,6 +1,7 @@
 """Pushed and shared images, judged by what Pods run and by the bytes that travel."""
 
 import base64
+import hashlib
 import json
 import shutil
 import subprocess
@@ -328,13 +329,42 @@ def sharing():
         image, secrets = publish("private"), [{"name": "login"}]
         share("known", image, 1, SERVERS[:1], imagePullSecrets=secrets)
         create_pods("idle", "shared", [WORKER], policy="Never")
-        blob, pod = {"blob": {"digest": image.id}}, ("default", f"idle-{WORKER}")
+        blob, pod = {"blob": {"digest": f"sha256:{image.ballast}"}}, ("default", f"idle-{WORKER}")
         equal(as_worker("docker.io/library/shared:latest", blob, pod), "403")
         share("stranger", image, 1, SERVERS[1:2])
         image = publish("trusted")
         share("logins", image, 1, imagePullSecrets=secrets)
     finally:
         script("registry", "throttle", "off")
+    clear()
+
+
+@check
+def excluded_worker():
+    """The registry takes no login, and is closed to the worker's address."""
+    image = publish("internal")
+    share("inside", image, 1, SERVERS[:1])
+    shell("iptables -I OUTPUT -p tcp --dport 5000 -j REJECT", WORKER)
+    try:
+        create_pods("outside", "shared", [WORKER])
+        eventually("it fails", lambda: "Image" in kubectl("get", "pod", f"outside-{WORKER}"))
+        expect(not on_disk(WORKER, f"{BLOBS}/{image.ballast}").exists())
+        name, pod = "docker.io/library/shared:latest", ("default", f"outside-{WORKER}")
+        text = json.dumps([["docker.io/library/shared"]]).encode()
+        tokens = [hashlib.sha256(text).hexdigest()]
+        equal(as_worker(name, {"offer": {}}, pod, tokens=tokens), "403")
+        codes = [
+            as_worker(name, {"blob": {"digest": digest}}, pod, tokens=tokens)
+            for digest in [
+                image.index["manifests"][0]["digest"],
+                image.id,
+                f"sha256:{image.ballast}",
+            ]
+        ]
+        # The last shows that the token is right: only the layer's digest is unknown to the worker.
+        equal(codes, ["404", "404", "200"])
+    finally:
+        shell("iptables -D OUTPUT -p tcp --dport 5000 -j REJECT", WORKER)
     clear()
 
 
