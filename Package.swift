@@ -111,6 +111,9 @@ let cores: [Target] = [
     library("ReplicatedStorage", uses: ["StoreViews"], with: [unoptimized]),
     library("BackupPlan", uses: ["ReplicatedStorage"], with: [unoptimized]),
     library("ImagePlan", uses: ["StoreViews"], with: [unoptimized]),
+    library("PodLogs", uses: ["Objects", "Patterns"]),
+    library("Diagnosis", uses: ["StoreViews"]),
+    library("Alerts", uses: ["BackupPlan", "Diagnosis"], with: [unoptimized]),
     library("Services", uses: ["Gossip"]),
     library("PodRoutes", uses: ["Objects"]),
     library("Identity", uses: ["Gossip", "Objects", "Store"]),
@@ -139,6 +142,8 @@ let cores: [Target] = [
     tests("ReplicatedStorage", uses: ["ReplicatedStorage"], exclude: ["Fixtures"]),
     tests("BackupPlan", uses: ["BackupPlan"]),
     tests("ImagePlan", uses: ["ImagePlan"]),
+    tests("PodLogs", uses: ["PodLogs"]),
+    tests("Diagnosis", uses: ["Alerts"]),
     tests("Services", uses: ["Services"]),
     tests("Daemon", uses: ["AddOns", "Daemon"]),
     tests("FieldName", uses: ["APIResources"]),
@@ -158,7 +163,7 @@ let shells: [Target] = [
         "ContainerRuntime",
         uses: [
             "GRPCCore", "GRPCNIOTransportHTTP2Posix", "GRPCProtobuf", "HostFacts", "ImagePlan",
-            "OutboundHTTP", "SwiftProtobuf",
+            "OutboundHTTP", "PodLogs", "SwiftProtobuf",
         ], exclude: ["Protocol"]),
     library("PKI", uses: ["APIServer", "Crypto", "Disk", "Identity", "NIOSSL", "X509"]),
     library("NodeMetrics", uses: ["APIServer", "HostFacts", "Raft"]),
@@ -174,11 +179,16 @@ let shells: [Target] = [
         "Ceph", uses: ["ClusterSetup", "ContainerRuntime", "HostNetwork"], with: [unoptimized]),
     library("Backups", uses: ["BackupPlan", "Ceph"], with: [unoptimized]),
     library("Images", uses: ["Backups"], with: [unoptimized]),
+    library("Monitoring", uses: ["Alerts", "Backups"], with: [unoptimized]),
     library(
-        "DaemonProcess", uses: ["AddOns", "CMalloc", "Daemon", "Images", "PeerTransport", "YAML"]),
+        "DaemonProcess",
+        uses: ["AddOns", "CMalloc", "Daemon", "Images", "Monitoring", "PeerTransport", "YAML"]),
     library("ClusterAdmin", uses: ["DaemonProcess"], with: [unoptimized]),
     library("NodeSetup", uses: ["ClusterAdmin", "TOMLKit"], with: [unoptimized]),
-    library("Dashboard", uses: ["CDashboardPage", "HTTP", "YAML"], with: [unoptimized]),
+    library(
+        "UserClient", uses: ["Diagnosis", "HostSystem", "OutboundHTTP", "PodLogs", "YAML"],
+        with: [unoptimized]),
+    library("Dashboard", uses: ["CDashboardPage", "HTTP", "UserClient"], with: [unoptimized]),
 
     .target(
         name: "TestSupport", dependencies: [dependency("HostSystem")], path: "Tests/TestSupport",

@@ -156,6 +156,9 @@ kubelet:
     # Container log rotation: the size at which a log is rotated, and how many files are kept.
     logMegabytes: 10
     logFiles: 5
+    # For how long the logs of containers that are gone are kept, and their total size on this node.
+    keepLogsDays: 7
+    keepLogsMegabytes: 512
     # Time for Pods to terminate at node shutdown, and the part of it that is reserved for critical
     # Pods, which terminate last.
     shutdownGracePeriodSeconds: 30

@@ -102,6 +102,10 @@ struct Cluster: Sendable {
     static let imaged = Cluster(
         of: 4, in: "imaged", networks: ["172.30.132"], option: "--installed", servers: 3,
         hasLoopDisks: true)
+    /// The same for logs, causes and notifications.
+    static let monitored = Cluster(
+        of: 4, in: "monitored", networks: ["172.30.133"], option: "--installed", servers: 3,
+        hasLoopDisks: true)
     /// One node with such a disk, and the CSI test driver.
     static let unsyncedStorage = Cluster(
         of: 1, in: "unsynced-csi", networks: ["172.30.131"], hasLoopDisks: true)

@@ -12,7 +12,7 @@ actor Lanes {
     /// The longest suites start first, so that none is left to run by itself at the end.
     private static let first = [
         "SoundBackups", "Clients", "Installed", "NewerRuntime", "Failures", "KubectlAndInformers",
-        "Outages", "Images",
+        "Outages", "Images", "Monitoring",
         "RuntimeFaults", "LoadBalancers", "VolumeFailover", "Package", "NetworkPolicies",
         "Applications", "Workers", "Backups", "Reboots", "Recovery", "Guides", "PodPaths", "Setup",
         "PowerCuts", "SickDisks",

@@ -10,14 +10,14 @@ import Testing
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
             "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire", "Leases", "Liveness",
-            "ImagePlan",
+            "ImagePlan", "PodLogs", "Diagnosis", "Alerts",
         ]
 
     private static let shells = [
         "HostSystem", "HostFacts", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk",
         "ContainerRuntime", "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork",
-        "ClusterSetup", "Ceph", "Backups", "Images", "DaemonProcess", "ClusterAdmin",
-        "NodeSetup", "Dashboard",
+        "ClusterSetup", "Ceph", "Backups", "Images", "Monitoring", "DaemonProcess", "ClusterAdmin",
+        "NodeSetup", "UserClient", "Dashboard",
     ]
 
     private static let libraries = [
@@ -63,6 +63,9 @@ import Testing
         "ReplicatedStorage": objects + ["Store", "StoreViews"],
         "BackupPlan": objects + ["Store", "StoreViews", "ReplicatedStorage"],
         "ImagePlan": objects + ["Store", "StoreViews"],
+        "PodLogs": objects + ["Patterns"],
+        "Diagnosis": objects + ["Store", "StoreViews"],
+        "Alerts": objects + ["Store", "StoreViews", "ReplicatedStorage", "BackupPlan", "Diagnosis"],
         "Services": ["Base", "Gossip"],
         "PodRoutes": objects,
         "Identity": objects + ["Gossip", "Store"],
@@ -95,7 +98,7 @@ import Testing
             "podmesh",
             shells + [
                 "Base", "JSON", "Daemon", "Identity", "Foundation", "ArgumentParser",
-                "ReplicatedStorage", "BackupPlan", "Objects",
+                "ReplicatedStorage", "BackupPlan", "Objects", "Alerts", "Diagnosis", "PodLogs",
             ]
         ),
         (

@@ -18,6 +18,14 @@ package struct BackupReport: Sendable {
         package var isError: Bool = false
     }
 
+    /// A problem that calls for a notification.
+    package struct Failure: Sendable, Equatable {
+        /// Nil if it is about the repository or the cluster's snapshot.
+        package let claim: BackupClaim?
+        /// Without the error, which may quote a hook's output.
+        package let summary: String
+    }
+
     private static let again: String = "remove the cause, and run \"podmesh backup now\""
     /// After so much more than the interval, a missing backup is an error.
     private static let delayMax: Span = .minutes(48 * 60)
@@ -25,6 +33,7 @@ package struct BackupReport: Sendable {
     package private(set) var rows: [Row] = []
     /// Empty only if every PVC has a recent, sound backup, or has opted out.
     package private(set) var problems: [Problem] = []
+    package private(set) var failures: [Failure] = []
     private let objects: BackupObjects
     private let now: WallTime
     private let present: Set<String>?
@@ -43,6 +52,9 @@ package struct BackupReport: Sendable {
             return
         }
         addRepositoryProblems()
+        if objects.ledger?.isRehearsal != true {
+            for problem in problems { note(problem.message, of: nil) }
+        }
         addRow(BackupLabel.clusterTitle, objects.ledger?[.cluster], of: nil)
         let crowdedOut: Set<String> = objects.crowdedOut
         for target in objects.sortedClaims {
@@ -78,6 +90,13 @@ package struct BackupReport: Sendable {
 
     private mutating func add(_ message: String, _ fix: String, isError: Bool = false) {
         problems.append(Problem(message: message, fix: fix, isError: isError))
+    }
+
+    private mutating func note(_ message: String, of claim: BackupClaim?) {
+        let summary: Substring = message.prefix(beforeByte: ":").prefix(beforeByte: ",")
+        failures.append(
+            Failure(
+                claim: claim, summary: summary.prefix(1).uppercased() + summary.dropFirstBytes()))
     }
 
     /// Either way, since one of the two clocks may be wrong.
@@ -141,6 +160,9 @@ package struct BackupReport: Sendable {
                 "the backup of \(title) \(problem.message)", problem.fix,
                 isError: delay > Self.delayMax)
             let isFirst: Bool = record?.lastSuccess == nil && record?.failure == nil
+            if !isFirst || delay > .zero {
+                note("the backup of \(title) \(problem.message)", of: target)
+            }
             status = isFirst ? "waiting for its first backup" : problem.message
         }
         if let runner = record?.runner { status = "running on \(runner.node)" }

@@ -52,6 +52,8 @@ package struct DaemonCore: Sendable {
     /// Grows when ``daemonView`` has changed. The shell then tells storage and backups.
     package var viewVersion: UInt64 { role.viewVersion }
     package var daemonView: DaemonView { role.daemonView }
+    /// With what the log holds but no quorum has confirmed since the start.
+    package var storedSnapshot: Snapshot { role.storedSnapshot }
     /// The leader, or a worker's server.
     package var upstream: MachineName? { role.upstream }
 

@@ -92,6 +92,8 @@ package enum DaemonEffect: Sendable {
     case watchGossip(Ticket)
     /// Responds with a ``FailoverQuery``, which is too much work for the loop.
     case forecastFailover(Ticket, node: String?)
+    /// Searches logs, or looks for what is wrong, beside the loop.
+    indirect case inspect(Ticket, Inspection)
     /// Ask a webhook about the write under that number: answer with `.webhookAnswered`.
     indirect case callWebhook(Ticket, WebhookCall)
     /// Ask a server that extends the API what it has; answer with `.extensionAnswered`.

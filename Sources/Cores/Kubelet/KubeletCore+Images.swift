@@ -110,6 +110,14 @@ extension KubeletCore {
         return used
     }
 
+    /// The size of the images that would go before the disk is full.
+    package var unusedImageBytes: Int64 {
+        guard !configuration.acceptsPresentImages else { return 0 }
+        let used: Set<String> = usedImages
+        return node.images.filter { !$0.isKept && used.isDisjoint(with: $0.names) }
+            .map { Int64(clamping: $0.sizeBytes) }.total
+    }
+
     /// True when something could be removed.
     private mutating func collect(
         _ present: [ImageState], isNeeded: Bool, _ now: Instant,

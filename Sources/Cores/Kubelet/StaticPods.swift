@@ -1,6 +1,6 @@
 import Base
 package import JSON
-import Objects
+package import Objects
 
 /// Where static Pods come from.
 package enum StaticPodSource: String, Sendable, CaseIterable {
@@ -153,5 +153,5 @@ package func staticPodFault(in manifest: JSON) -> String? {
 
 extension Pod {
     /// The UID of the static Pod that this document mirrors; nil for an ordinary Pod.
-    var mirroredUID: String? { metadata.annotations[PodLabels.configurationMirror] }
+    package var mirroredUID: String? { metadata.annotations[PodLabels.configurationMirror] }
 }

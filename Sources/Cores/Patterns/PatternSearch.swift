@@ -133,8 +133,11 @@ struct PatternSearch {
 
     /// Words are ASCII only, whatever the pattern says.
     private func isWord(at position: Int) -> Bool {
-        guard text.indices.contains(position) else { return false }
-        return switch text[position] {
+        text.indices.contains(position) && Self.isWord(text[position])
+    }
+
+    static func isWord(_ byte: UInt8) -> Bool {
+        switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
             UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "_"):
             true

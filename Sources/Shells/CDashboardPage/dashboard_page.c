@@ -54,6 +54,9 @@ static const unsigned char forecast_js[] = {
 static const unsigned char backups_js[] = {
 #embed "Page/backups.js"
 };
+static const unsigned char problems_js[] = {
+#embed "Page/problems.js"
+};
 
 static const struct {
     const char *name;
@@ -76,6 +79,7 @@ static const struct {
     {"names.js", names_js, sizeof names_js},
     {"forecast.js", forecast_js, sizeof forecast_js},
     {"backups.js", backups_js, sizeof backups_js},
+    {"problems.js", problems_js, sizeof problems_js},
 };
 
 const unsigned char *dashboard_page_file(const char *name, size_t *count) {

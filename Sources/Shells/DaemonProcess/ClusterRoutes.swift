@@ -11,6 +11,7 @@ import Identity
 import Images
 import JSON
 import Logging
+import Monitoring
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
@@ -34,6 +35,7 @@ import StoreViews
 ///     GET    usage           what this machine and its Pods use
 ///     GET    address         where gossip knows the caller to be; see ``CloneCheck``
 ///     GET    volume          on a worker, the data of a local volume; see ``VolumeTunnel``
+///     GET    monitor         logs, sockets and disks, for servers; see ``NodeMonitor``
 ///     GET    image           blobs of images, and turns to pull them; see ``ImageService``
 ///
 /// and for the administration socket alone
@@ -67,34 +69,38 @@ package struct ClusterRoutes: Sendable {
     package static let problemsPath: String = prefix + "problems"
     package static let localPathsPath: String = prefix + "local-paths"
     package static let failoverPath: String = prefix + "failover"
+    package static let healthPath: String = prefix + "health"
 
+    private static let authorizedPaths: Set<String> = [
+        DaemonShell.gossipPath, failoverPath, healthPath, prefix + "why", prefix + "logs",
+    ]
     private static let workerPaths: Set<String> = [
         certificatePath, usagePath, membersPath, leavePath, statusPath, problemsPath,
-        VolumeLink.path, addressPath, localPathsPath, ImageService.path,
+        VolumeLink.path, addressPath, localPathsPath, ImageService.path, NodeMonitor.path,
     ]
 
     let configuration: MachineConfiguration
     let clusterID: String
     private let shell: DaemonShell
     private let images: ImageService
+    private let monitor: NodeMonitor
     private let exports = SnapshotExport()
 
     init(
         configuration: MachineConfiguration, clusterID: String, shell: DaemonShell,
-        images: ImageService
+        images: ImageService, monitor: NodeMonitor
     ) {
-        self.images = images
+        (self.images, self.monitor) = (images, monitor)
         self.configuration = configuration
         self.clusterID = clusterID
         self.shell = shell
     }
 
-    /// Whether ``respond(to:_:)`` takes the request. The API authorizes two of these paths first.
+    /// Whether ``respond(to:_:)`` takes the request. The API authorizes some of these paths first.
     func takes(_ request: HTTPRequest) -> Bool {
         guard request.head.uri.hasBytePrefix(Self.prefix) else { return false }
         let path = APIFront.split(request.head.uri).0
-        return request.head.method != .GET
-            || path != DaemonShell.gossipPath && path != Self.failoverPath
+        return request.head.method != .GET || !Self.authorizedPaths.contains(path)
     }
 
     /// Nothing that a stranger sends reaches the daemon's loop.
@@ -129,6 +135,7 @@ package struct ClusterRoutes: Sendable {
         case (.GET, VolumeLink.path) where VolumeTunnel.admits(request, onWorker: shell.isWorker):
             VolumeTunnel(shell: shell, exchange: exchange).open(to: query)
         case (.GET, ImageService.path) where images.respond(to: request, exchange): break
+        case (.GET, NodeMonitor.path) where monitor.respond(to: request, exchange): break
         case (.GET, Self.addressPath) where Self.node(sending: request) != nil:
             let name: MachineName? = Self.node(sending: request)
             onLoop(exchange) { shell in

@@ -16,6 +16,7 @@ import Images
 import Kubelet
 import Liveness
 import Logging
+import Monitoring
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
@@ -24,6 +25,7 @@ import Objects
 import OutboundHTTP
 import PKI
 import PeerTransport
+import PodLogs
 import Raft
 import Services
 import Store
@@ -94,7 +96,7 @@ package struct DaemonRunner: Sendable {
         let auditor = try Auditor(configuration.audit, logger: logger)
         let routes = ClusterRoutes(
             configuration: configuration, clusterID: identity.clusterID, shell: shell,
-            images: await shell.images)
+            images: await shell.images, monitor: NodeMonitor(await shell.monitorHost))
         let front = APIFront(shell: shell, routes: routes, auditor: auditor)
         await shell.attach(front: front, streams: streams, auditor: auditor, pacer: pacer)
         await shell.liveness.attach(
@@ -148,6 +150,7 @@ package struct DaemonRunner: Sendable {
         Task { await shell.snapshots.run() }
         Task { await shell.backups.run() }
         Task { await shell.images.keeper.run() }
+        Task { await shell.alerts.run() }
         if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
         Task { await shell.replicatedStorage.run() }
     }
@@ -207,6 +210,7 @@ package struct DaemonRunner: Sendable {
             sealer: sealer, log: log.directory,
             eventLoop: makeLoop(.liveness), logger: logger)
         log.directory.onPersisted(liveness.didPersist)
+        let view: NIOLockedValueBox<RequestView?> = NIOLockedValueBox(nil)
         return DaemonShell(
             configuration: configuration,
             identity: DaemonShell.Identity(
@@ -214,11 +218,20 @@ package struct DaemonRunner: Sendable {
             core: cores.state, liveness: liveness, log: log.directory,
             runtime: try RuntimeClient(
                 endpoint: configuration.containerRuntime.endpoint,
-                driver: RBDDriver(configuration)),
+                driver: RBDDriver(configuration), keptLogs: keptLogs(view)), view: view,
             network: MachineNetwork(
                 configuration: configuration, wireGuardKey: identity.wireGuardKey, health: health,
                 pluginDirectory: RuntimeSettings.installedPluginDirectory, logger: logger),
             eventLoop: makeLoop(.stateLoop), logger: logger)
+    }
+
+    private func keptLogs(_ view: NIOLockedValueBox<RequestView?>) -> KeptLogs {
+        let kubelet: MachineConfiguration.Kubelet = configuration.kubelet
+        return KeptLogs(
+            root: kubelet.logDirectory,
+            retention: LogRetention(
+                days: kubelet.keepLogsDays, megabytes: kubelet.keepLogsMegabytes)
+        ) { name in view.withLockedValue { $0 }.flatMap { LogRecord(of: name, in: $0.snapshot) } }
     }
 
     private func makeLoop(_ priority: ThreadPriority) -> any EventLoop {

@@ -13,6 +13,7 @@ import JSON
 import Kubelet
 import Liveness
 import Logging
+import Monitoring
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
@@ -67,6 +68,7 @@ extension DaemonShell {
         case .serveOpenIDKeys(let ticket): respond(ticket, openIDKeys)
         case .watchGossip(let ticket): beginGossipWatch(ticket)
         case .forecastFailover(let ticket, let node): forecastFailover(ticket, of: node)
+        case .inspect(let ticket, let inspection): inspect(ticket, inspection)
         case .callWebhook(let ticket, let call): ask(call, ticket)
         case .probeExtension(let ticket, let probe): ask(probe, ticket)
         case .runtime(let ticket, let request): run(ticket, request)
@@ -275,6 +277,12 @@ extension DaemonShell {
         client.user = core.user(of: client.credential, at: .now) ?? .anonymous
         follow(client)
         streams?.open(target, for: client)
+    }
+
+    private func inspect(_ ticket: Ticket, _ inspection: Inspection) {
+        guard let client = exchanges.removeValue(forKey: ticket) else { return }
+        follow(client)
+        Task { [inspector] in await inspector.serve(inspection, client.exchange) }
     }
 
     /// Logs the beginning and the end of an answer that others give.

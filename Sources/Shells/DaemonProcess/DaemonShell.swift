@@ -14,6 +14,7 @@ import Images
 import Kubelet
 import Liveness
 import Logging
+import Monitoring
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
@@ -93,9 +94,11 @@ actor DaemonShell {
     lazy var backups: BackupAgent = BackupAgent(configuration, backupHost)
     lazy var workerVolumes: WorkerVolumeService = WorkerVolumeService(configuration, backupHost)
     lazy var images: ImageService = ImageService(imageHost)
+    lazy var inspector: Inspector = Inspector(monitorHost)
+    lazy var alerts: AlertAgent = AlertAgent(monitorHost)
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
-    nonisolated let view = NIOLockedValueBox<RequestView?>(nil)
+    nonisolated let view: NIOLockedValueBox<RequestView?>
     var exchanges: [Ticket: ClientExchange] = [:]
     var waitingReads: WaitingReads<APIInput>
     /// Watches that have begun. They are many and last long, so nothing of their requests is kept.
@@ -145,8 +148,10 @@ actor DaemonShell {
     init(
         configuration: MachineConfiguration, identity: Identity, core: DaemonCore,
         liveness: LivenessShell, log: LogDirectory, runtime: RuntimeClient,
-        network: MachineNetwork, eventLoop: any EventLoop, logger: Logger
+        view: NIOLockedValueBox<RequestView?>, network: MachineNetwork, eventLoop: any EventLoop,
+        logger: Logger
     ) {
+        self.view = view
         self.configuration = configuration
         self.identity = identity.contents
         certificates = NIOLockedValueBox(PublicCertificates(identity.contents))
@@ -269,6 +274,7 @@ actor DaemonShell {
             replicatedStorage.wakeup.signal()
             backups.wakeup.signal()
             images.keeper.wakeup.signal()
+            alerts.wakeup.signal()
         }
         if hasMore { clock?.requestTurn() }
         clock?.endTurn(from: now, deadline: core.deadline)

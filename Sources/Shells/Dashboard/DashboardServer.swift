@@ -3,6 +3,7 @@ package import HostSystem
 import NIOCore
 import NIOPosix
 import OutboundHTTP
+package import UserClient
 
 /// Serves the dashboard on the loopback address. The user's credentials stay in this process: it
 /// watches the cluster, and passes on what the page shows.
@@ -61,7 +62,8 @@ package struct DashboardServer: Sendable {
     private var sources: [String: any Source] {
         [
             "link": LinkSource(failover: failover), "gossip": GossipSource(),
-            "usage": UsageSource(), "nodes": WatchSource("nodes"), "pods": watch("pods"),
+            "usage": UsageSource(), "health": HealthSource(namespace: namespace),
+            "nodes": WatchSource("nodes"), "pods": watch("pods"),
             "slices": watch("endpointslices", under: "/apis/discovery.k8s.io/v1"),
             "fencings": watch("events", selector: "reason%3DFenced"),
             "evictions": watch("events", selector: "reason%3DTaintManagerEviction"),
@@ -70,9 +72,6 @@ package struct DashboardServer: Sendable {
                 namespace: "kube-system"),
             "backups": WatchSource(
                 "configmaps", selector: "metadata.name%3Dpodmesh-backup", namespace: "kube-system"),
-            "failures": WatchSource(
-                "events", selector: "reason%3DNodeNotReady,involvedObject.kind%3DNode",
-                namespace: "default"),
         ]
     }
 
@@ -86,22 +85,13 @@ package struct DashboardServer: Sendable {
 
     /// As the first request, it also finds a wrong server or bad credentials.
     private func mayListNodes() async throws(ShellError) -> Bool {
-        let operation: String = "connect to https://\(client.server)"
-        let response: HTTPClient.Response
         do {
-            response = try await client.get("/api/v1/nodes?limit=1&resourceVersion=0")
+            let response: HTTPClient.Response = try await client.get(
+                "/api/v1/nodes?limit=1&resourceVersion=0")
+            guard response.code != 401 else { throw Rejection(code: 401, body: response.body) }
+            return response.code != 403
         } catch {
-            throw ShellError(
-                .unreachable, operation,
-                underlying: "\(HTTPClient.reason(of: error)); check the kubeconfig, or name "
-                    + "another node with --server")
+            throw client.failure(error)
         }
-        guard response.code != 401 else {
-            throw ShellError(
-                .identity, operation,
-                underlying: "the credentials were rejected; get a new token, or a new kubeconfig "
-                    + "from \"podmesh kubeconfig\"")
-        }
-        return response.code != 403
     }
 }

@@ -4,6 +4,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import Objects
 import OutboundHTTP
+import UserClient
 
 /// Keeps an ``APIClient`` on a node that responds and knows a leader.
 ///

@@ -2,6 +2,7 @@ import Base
 import HTTP
 import HostSystem
 import JSON
+import UserClient
 
 /// One response to the page that carries several sources, because a browser opens only six
 /// connections to a server. Each line is a frame with the name of its `source`, and the time `at`

@@ -5,6 +5,7 @@ import NIOCore
 import NIOHTTP1
 import Objects
 import OutboundHTTP
+import UserClient
 
 /// Responds to the browser.
 final class PageReceiver: HTTPRequestReceiver {

@@ -1,5 +1,7 @@
 import JSON
+import NIOCore
 import OutboundHTTP
+import UserClient
 
 /// Something that is read from the API for as long as its task runs, and told as frames: JSON
 /// objects with a `type`. A source that fails tells `ERROR`, with a `code` (0 without a response)
@@ -64,6 +66,26 @@ struct UsageSource: Source {
     func read(from client: APIClient, into sink: Sink) async throws {
         let response: HTTPClient.Response =
             try await client.get("/apis/metrics.k8s.io/v1beta1/nodes")
+        guard response.code == 200 else {
+            throw Rejection(code: response.code, body: response.body)
+        }
+        try await sink([["type": "VIEW", "object": try JSON(parsing: response.body)]])
+    }
+}
+
+/// Tells `VIEW` with the alerts, the last week's outages and the unhealthy workloads.
+struct HealthSource: Source {
+    let pause: Duration = .seconds(2)
+    /// Nil for all; the context's own takes over if the user may not see all.
+    var namespace: String?
+
+    mutating func read(from client: APIClient, into sink: Sink) async throws {
+        let response: HTTPClient.Response = try await client.get(
+            "/podmesh/v1/health?logs=true&namespace=\(namespace ?? "")", timeout: .seconds(10))
+        if response.code == 403, namespace == nil {
+            namespace = client.configuration.namespace
+            return try await read(from: client, into: sink)
+        }
         guard response.code == 200 else {
             throw Rejection(code: response.code, body: response.body)
         }

@@ -1,4 +1,5 @@
 import JSON
+import UserClient
 
 /// Watches a resource, and resumes at its last revision on whichever node is in use.
 ///

@@ -193,6 +193,10 @@ extension MachineConfiguration {
         kubelet.logMegabytes = try section.integer(
             "logMegabytes", or: kubelet.logMegabytes, in: 1...100_000)
         kubelet.logFiles = try section.integer("logFiles", or: kubelet.logFiles, in: 2...1_000)
+        kubelet.keepLogsDays = try section.integer(
+            "keepLogsDays", or: kubelet.keepLogsDays, in: 0...3_650)
+        kubelet.keepLogsMegabytes = try section.integer(
+            "keepLogsMegabytes", or: kubelet.keepLogsMegabytes, in: 0...100_000)
         kubelet.podProcesses = try section.integer(
             "podProcesses", or: kubelet.podProcesses, in: 0...4_194_304)
         kubelet.firstPodUser = try section.integer(

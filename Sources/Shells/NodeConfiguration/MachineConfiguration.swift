@@ -176,6 +176,9 @@ package struct MachineConfiguration: Sendable, Equatable {
         /// A container's log is set aside at this size, and the oldest beyond the number go.
         package var logMegabytes = 10
         package var logFiles = 5
+        /// The limits of the logs that are kept of containers that are gone.
+        package var keepLogsDays: Int = 7
+        package var keepLogsMegabytes: Int = 512
         /// Processes and threads of one Pod; 0 is without limit.
         package var podProcesses = 0
         /// For Pods with `hostUsers: false`: the lowest number of the machine that stands for one

@@ -8,6 +8,7 @@ package import NIOSSL
 package struct HTTPClient: Sendable {
     package enum Target: Sendable, Equatable {
         case socket(String)
+        case plain(host: String, port: Int)
         /// Without a server's name the certificate is to hold its address, if the context asks.
         case tls(host: String, port: Int, context: NIOSSLContext, serverName: String? = nil)
 
@@ -15,6 +16,7 @@ package struct HTTPClient: Sendable {
         package static func == (left: Target, right: Target) -> Bool {
             switch (left, right) {
             case (.socket(let left), .socket(let right)): left == right
+            case let (.plain(host, port), .plain(host2, port2)): (host, port) == (host2, port2)
             case let (.tls(host, port, context, name), .tls(host2, port2, context2, name2)):
                 (host, port) == (host2, port2) && context === context2 && name == name2
             default: false
@@ -151,7 +153,7 @@ package struct HTTPClient: Sendable {
         switch target {
         case .socket(let path):
             return try await bootstrap.connect(unixDomainSocketPath: path).get()
-        case .tls(let host, let port, _, _):
+        case .tls(let host, let port, _, _), .plain(let host, let port):
             return try await bootstrap.connect(host: host, port: port).get()
         }
     }

@@ -11,16 +11,7 @@ struct DashboardCommand: AsyncParsableCommand {
             kubeconfig, and moves to another node when its server fails.
             """)
 
-    @Option(
-        help: "The kubeconfig. (default: $KUBECONFIG, ~/.kube/config or /etc/podmesh/kubeconfig)",
-        completion: .file())
-    var kubeconfig: String?
-
-    @Option(help: "The kubeconfig context. (default: the current one)")
-    var context: String?
-
-    @Option(help: "The URL of the first API server, in place of the context's.")
-    var server: String?
+    @OptionGroup var client: KubeconfigOption
 
     @Option(name: .shortAndLong, help: "Show only the Pods of this namespace.")
     var namespace: String?
@@ -29,12 +20,7 @@ struct DashboardCommand: AsyncParsableCommand {
     var port: UInt16?
 
     func run() async throws {
-        let paths: [String] =
-            kubeconfig.map { [$0] }
-            ?? ClientConfiguration.defaultPaths(in: ProcessInfo.processInfo.environment)
-        let configuration: ClientConfiguration =
-            try ClientConfiguration(paths: paths, context: context, server: server)
-        try await DashboardServer(configuration, namespace: namespace).run(port: port ?? 0) { url in
+        try await DashboardServer(client.read(), namespace: namespace).run(port: port ?? 0) { url in
             // Unbuffered, for a script that waits for the line.
             try? FileHandle.standardOutput.write(contentsOf: Data("Open once: \(url)\n".utf8))
         }

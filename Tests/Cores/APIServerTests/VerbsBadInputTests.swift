@@ -300,7 +300,7 @@ struct VerbsBadInputTests {
             case .watch(var stream):
                 answers += stream.initialEvents(harness.store.snapshot).count >= 0 ? 1 : 0
             case .commit, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip,
-                .failover,
+                .failover, .inspect,
                 .ask:
                 answers += 1
             }

@@ -63,7 +63,7 @@ struct VerbsHarness {
                 guard commit.mustRepeat else { return response.finish(at: revision) }
                 first = response
             case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip,
-                .failover:
+                .failover, .inspect:
                 throw HarnessError(what: "the request is answered by a stream")
             }
         }

@@ -105,7 +105,7 @@ struct VerbsProtobufTests {
             case .respond(let response): #expect(response.code >= 400)
             case .commit: break
             case .watch, .stream, .proxy, .usage, .issueToken, .metrics, .openIDKeys, .gossip,
-                .failover, .ask:
+                .failover, .inspect, .ask:
                 Issue.record("a create is none of these")
             }
         }

@@ -221,6 +221,8 @@ import Testing
         }
         #expect(later.allSatisfy { !$0.problems.isEmpty })
         #expect(later.map { $0.problems.contains(where: \.isError) } == [false, true])
+        #expect(world.report.failures.isEmpty)
+        #expect(later[0].failures.contains { $0.summary.hasSuffix("/files is overdue") })
         let volume = ObjectKey(.persistentVolumes, name: world.claim("files").volumeName)
         world.apply(.patch(volume, ["spec": ["local": .null]]))
         #expect(world.report.problems.map { $0.message.contains("neither local nor") } == [true])

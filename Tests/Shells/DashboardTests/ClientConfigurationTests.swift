@@ -1,7 +1,7 @@
-import Dashboard
 import Foundation
 import HostSystem
 import Testing
+import UserClient
 
 @Suite final class ClientConfigurationTests {
     private let directory: URL = FileManager.default.temporaryDirectory

@@ -2,6 +2,7 @@ import Dashboard
 import Foundation
 import JSON
 import Testing
+import UserClient
 
 /// What reaches the browser.
 @Suite struct ContentTests {

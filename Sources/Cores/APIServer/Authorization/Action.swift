@@ -64,6 +64,7 @@ struct Action: Sendable, Equatable {
             self.init(request, group: served.group, version: served.version, parts, query)
         case .unknownResource(let group, let version, let parts):
             self.init(request, group: group, version: version, parts, query)
+        case .inspection(let kind): self.init(kind, query)
         default:
             self.init(verb: request.method.rawValue.lowercased(), path: request.path)
         }

@@ -61,8 +61,11 @@ extension APICore {
             guard request.method == .get else { throw StatusError.methodNotAllowed }
             guard hasBeenCurrent else { throw Self.justStarted }
             return .failover(node: query.first("node"))
-        case .remote(let remote, _):
-            return try evaluation.pass(to: remote)
+        case .inspection(let kind):
+            guard request.method == .get else { throw StatusError.methodNotAllowed }
+            guard hasBeenCurrent else { throw Self.justStarted }
+            return .inspect(Inspection(kind: kind, user: user, query: query))
+        case .remote(let remote, _): return try evaluation.pass(to: remote)
         case .unknownResource:
             throw StatusError.unknownPath
         case .openAPIv3(let path) where path.hasBytePrefix("apis/"):

@@ -46,6 +46,7 @@ package enum APIOutcome: Sendable {
     case gossip
     /// What the loss of this node would do; of each, without a name.
     case failover(node: String?)
+    case inspect(Inspection)
     /// Webhooks must be asked first. The daemon evaluates the request again with their answers.
     /// Without calls, it does so after a pause: see ``PolicyProgress``.
     case ask([WebhookCall], WebhookAnswers)
@@ -70,7 +71,7 @@ extension APIOutcome {
         case .proxy(var proxied):
             proxied.auditAnnotations = annotations
             self = .proxy(proxied)
-        case .watch, .usage, .metrics, .openIDKeys, .gossip, .failover, .ask: break
+        case .watch, .usage, .metrics, .openIDKeys, .gossip, .failover, .inspect, .ask: break
         }
     }
 

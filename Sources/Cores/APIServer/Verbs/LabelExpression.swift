@@ -22,7 +22,7 @@ package struct LabelExpression: Sendable, Hashable {
 
     var isEmpty: Bool { requirements.isEmpty }
 
-    func matches(_ value: (String) -> String?) -> Bool {
+    package func matches(_ value: (String) -> String?) -> Bool {
         requirements.allSatisfy { requirement in
             let present = value(requirement.name)
             switch requirement.test {

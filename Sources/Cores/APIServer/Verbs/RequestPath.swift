@@ -42,6 +42,7 @@ enum RequestTarget: Sendable {
     case gossip
     /// `/podmesh/v1/failover`
     case failover
+    case inspection(Inspection.Kind)
     /// What another server answers for, with the parts of the path behind the version.
     case remote(RemoteAPI, [String])
     /// Below a group and version, but nothing that is served; with the parts behind the version.
@@ -136,6 +137,8 @@ extension RequestTarget {
         case "openid" where Array(rest) == ["v1", "jwks"]: self = .openIDKeys
         case "podmesh" where Array(rest) == ["v1", "gossip"]: self = .gossip
         case "podmesh" where Array(rest) == ["v1", "failover"]: self = .failover
+        case "podmesh" where rest.count == 2 && rest.first == "v1":
+            self = Inspection.Kind(rawValue: segments[2]).map(Self.inspection) ?? .unknown
         case "openapi":
             self = Self.openAPI(rest)
         case "api":

@@ -82,7 +82,7 @@ extension KubeletConfiguration {
     }
 
     /// Wherever the Pod may have left a cgroup. The QoS class of an orphan is not known.
-    func cgroups(ofPod uid: String) -> [String] {
+    package func cgroups(ofPod uid: String) -> [String] {
         [.guaranteed, .burstable, .bestEffort].compactMap { cgroup(ofPod: uid, $0) }
     }
 }

@@ -110,12 +110,12 @@ export class Cluster {
   link = new Source();
   gossip = new Source();
   usage = new Source();
+  health = new Source();
   nodes = new Collection();
   pods = new Collection();
   slices = new Collection();
   fencings = new Collection();
   evictions = new Collection();
-  failures = new Collection();
   storage = new Collection();
   backups = new Collection();
   /** When the newest frame arrived, by the cluster's clock. */

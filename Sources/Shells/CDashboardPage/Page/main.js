@@ -9,6 +9,7 @@ import { listNodes, setUpForecast } from "./forecast.js";
 import { setUpNames } from "./names.js";
 import { NodesView } from "./nodes.js";
 import { OutageLog } from "./outages.js";
+import { problemsOf, renderProblems } from "./problems.js";
 import { renderStatus } from "./status.js";
 import { renderTimeline } from "./timeline.js";
 
@@ -27,7 +28,9 @@ let lastRender = 0;
 function render() {
   isRenderDue = false;
   const overview = cluster.overview();
-  renderStatus(cluster, overview);
+  const problems = problemsOf(cluster);
+  renderStatus(cluster, overview, problems);
+  renderProblems(cluster, problems);
   renderTimeline(outageLog.outages(), cluster, overview);
   listNodes(overview);
   renderBackups(cluster);

@@ -3,8 +3,9 @@
 
 import { condition, isUnreachable } from "./cluster.js";
 import { containerStatuses, controllerOf, replacedName } from "./pods.js";
+import { timeOf } from "./problems.js";
 
-const OUTAGES_MAX = 20;
+const OUTAGES_MAX = 100;
 const HISTORIES_MAX = 8;
 const CHANGES_MAX = 512;
 const HOMES_MAX = 40_000;
@@ -222,24 +223,19 @@ export class OutageLog {
     return this.#steps.get(uid);
   }
 
-  /** What the API tells: the conditions that were seen, and each Node's last outage before. */
+  /** What the API tells: the conditions that were seen, and the leader's record of the week. */
   #apiIntervals() {
-    const { nodes, failures } = this.#cluster;
     const seen = intervalsOf(this.#conditions, Infinity);
-    const earlier = nodes.objects.flatMap((object) => {
-      const node = object.metadata.name;
-      const ready = condition(object, "Ready");
-      const events = failures.objects.filter(
-        (event) =>
-          event.involvedObject.name === node && event.source?.component === "node-controller",
+    const recorded = (this.#cluster.health.value?.outages ?? []).flatMap(({ node, from, until }) => {
+      const failed = { ms: timeOf(from), isExact: true };
+      const returned = until && { ms: timeOf(until), isExact: true };
+      // The record is read less often, so it may still be open when the page has seen the return.
+      const isSeen = seen.some(
+        (one) => one.node === node && one.failed.ms < failed.ms + SLACK_MS && one.until > failed.ms,
       );
-      const failed = latest(events.map((event) => coarse(event.lastTimestamp)));
-      const returned = coarse(ready?.lastTransitionTime);
-      const isPast = failed && ready?.status === "True" && returned.ms >= failed.ms;
-      const isKnown = seen.some((interval) => interval.node === node);
-      return isPast && !isKnown ? { node, failed, returned, until: returned.ms } : [];
+      return isSeen ? [] : { node, failed, returned, until: returned?.ms ?? Infinity };
     });
-    return [...seen, ...earlier];
+    return [...seen, ...recorded];
   }
 
   /** What nodes saw, except while they were cut off themselves and took all others for failed. */

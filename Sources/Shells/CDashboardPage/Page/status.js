@@ -13,10 +13,10 @@ const SUBJECTS = {
   pods: "Pods",
   gossip: "gossip and Raft state",
   usage: "CPU and memory usage",
+  health: "alerts and causes",
   slices: "EndpointSlices",
   fencings: "Events",
   evictions: "Events",
-  failures: "Node Events",
 };
 
 const list = (items) => new Intl.ListFormat("en").format(new Set(items));
@@ -142,7 +142,7 @@ function staleNotices(cluster) {
   ].filter(Boolean);
 }
 
-export function renderStatus(cluster, overview) {
+export function renderStatus(cluster, overview, problems) {
   const nodes = [...overview.values()].filter(({ name }) => name);
   const outage = outageOfData(cluster);
   const [headline, text] = outage
@@ -154,8 +154,13 @@ export function renderStatus(cluster, overview) {
     : staleNotices(cluster);
   const link = cluster.link.value;
   const trouble = outage ? "" : troubledNodes(nodes);
-  if (trouble && headline.tone === "good")
+  if (headline.tone === "good" && (trouble || problems.length || stale.length)) {
     Object.assign(headline, { tone: "warning", symbol: "!" });
+  }
+  if (!outage && problems.length) headline.label += ` · ${count(problems.length, "problem")}`;
+  if (problems.some(({ shown }) => shown.tone === "bad")) {
+    Object.assign(headline, { tone: "bad", symbol: "✕" });
+  }
 
   document.title = `${headline.symbol} ${headline.label} – podmesh`;
   document.body.classList.toggle("stale", outage !== null);
@@ -167,9 +172,9 @@ export function renderStatus(cluster, overview) {
     tag("div", tag("strong", headline.label), tag("p", text, trouble)),
   );
   const storage = storageReport(cluster);
-  const problems = storage?.problems?.map((text) => notice("Storage:", text, "warning"));
+  const ofStorage = storage?.problems?.map((text) => notice("Storage:", text, "warning"));
   patch(byId("totals"), totals(cluster, overview, nodes), storage && storageFact(storage));
-  patch(byId("notices"), link && [stale, problems, accessNotices(cluster)]);
+  patch(byId("notices"), link && [stale, ofStorage, accessNotices(cluster)]);
   patch(
     byId("link"),
     link && [

@@ -96,7 +96,7 @@ export function renderTimeline(outages, cluster, overview) {
   const isBlind = cluster.nodes.isUnavailable && cluster.gossip.isUnavailable;
   const emptyText = isBlind
     ? "Your user may not see when nodes fail."
-    : "No outages. When a node fails, each step of its failover appears here.";
+    : "No outages in the last week. When a node fails, each step of its failover appears here.";
   patch(
     byId("outages"),
     outages.length

@@ -32,7 +32,13 @@ package final class LogFile: Sendable {
 
     /// At most ``chunkBytes``; empty at the end of what is written yet.
     package func read(at offset: Int) throws -> [UInt8] {
-        var bytes = [UInt8](repeating: 0, count: Self.chunkBytes)
+        try read(at: offset, countMax: Self.chunkBytes)
+    }
+
+    var inode: ino_t { identity.number }
+
+    func read(at offset: Int, countMax: Int) throws -> [UInt8] {
+        var bytes = [UInt8](repeating: 0, count: countMax)
         let count = bytes.withUnsafeMutableBytes {
             pread(descriptor, $0.baseAddress, $0.count, offset)
         }

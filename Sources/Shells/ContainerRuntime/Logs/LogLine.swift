@@ -1,11 +1,7 @@
 package import Base
+import PodLogs
 
-/// One line of a container's log file, as CRI defines it:
-///
-///     2026-11-21T07:13:26.896763313Z stdout F the text
-///
-/// The tag is `F` for the end of a line and `P` for a part of one that was too long. Further
-/// tags may follow after a colon.
+/// A ``CRILine`` that outlives its buffer.
 package struct LogLine: Equatable {
     package var time: WallTime
     /// False for a part whose rest follows in the next line of the same stream.
@@ -15,25 +11,12 @@ package struct LogLine: Equatable {
 
     /// Nil for bytes that are no such line, as a power cut leaves them.
     package init?(_ line: ArraySlice<UInt8>) {
-        let blank = UInt8(ascii: " ")
-        guard let timeEnd = line.firstIndex(of: blank),
-            let time = WallTime(rfc3339: String(decoding: line[..<timeEnd], as: UTF8.self))
-        else { return nil }
-        let afterTime = line[(timeEnd + 1)...]
-        guard let streamEnd = afterTime.firstIndex(of: blank) else { return nil }
-        let stream = afterTime[..<streamEnd]
-        guard stream.elementsEqual("stdout".utf8) || stream.elementsEqual("stderr".utf8) else {
-            return nil
+        let parts: (WallTime, Bool, Int)? = line.withUnsafeBufferPointer { bytes in
+            guard let line = CRILine(bytes), let time = line.time else { return nil }
+            return (time, line.isComplete, line.text.count)
         }
-        let afterStream = afterTime[(streamEnd + 1)...]
-        let tagEnd = afterStream.firstIndex(of: blank) ?? afterStream.endIndex
-        let tag = afterStream[..<tagEnd].prefix { $0 != UInt8(ascii: ":") }
-        guard tag.count == 1, let letter = tag.first,
-            letter == UInt8(ascii: "F") || letter == UInt8(ascii: "P")
-        else { return nil }
-        self.time = time
-        isComplete = letter == UInt8(ascii: "F")
-        text = tagEnd == afterStream.endIndex ? [] : afterStream[(tagEnd + 1)...]
+        guard let parts else { return nil }
+        (time, isComplete, text) = (parts.0, parts.1, line.suffix(parts.2))
     }
 }
 

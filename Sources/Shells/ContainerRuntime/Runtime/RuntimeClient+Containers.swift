@@ -62,6 +62,7 @@ extension RuntimeClient {
             for log in logs {
                 let podLogs = PodFiles.parent(of: PodFiles.parent(of: log))
                 try LogLinks(besideFolderOf: podLogs).removeAll(to: log)
+                self.keptLogs?.keep(log: log)
                 try LogFiles(log).removeAll()
             }
         }

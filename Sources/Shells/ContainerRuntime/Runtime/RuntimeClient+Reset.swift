@@ -45,6 +45,7 @@ extension RuntimeClient {
             let log: String? = logs.first { $0.hasByteSuffix("_\(uid)") }.map { "\(logRoot)/\($0)" }
             try PodFiles.removePodDirectory("\(podRoot)/\(uid)", logDirectory: log)
         }
+        try FileTree.remove(KeptLogs.directory(in: logRoot))
         try CSIFiles().removeAll()
         _ = try removeCgroup(cgroup)
     }

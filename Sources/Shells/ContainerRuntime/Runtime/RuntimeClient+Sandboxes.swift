@@ -12,6 +12,7 @@ extension RuntimeClient {
         try await onBlockingThread {
             if !sandbox.logDirectory.isEmpty {
                 try PodFiles.makeDirectories(sandbox.logDirectory, mode: 0o755)
+                self.keptLogs?.note(sandbox.logDirectory)
             }
             if let cgroup = sandbox.cgroup { try self.makeCgroup(cgroup) }
         }

@@ -15,6 +15,7 @@ extension RuntimeClient {
         let imageFolder = await imageFolder(options)
         async let claimed = claimedFileSystems.figures(of: claims)
         var statistics = try await onThreadOfItsOwn {
+            self.keptLogs?.tidy()
             var statistics = MachineStatistics.ofThisMachine(
                 pods: podRoot, images: imageFolder)
             for folder in folders {

@@ -29,6 +29,8 @@ package final class RuntimeClient: Sendable {
     let pullLeases: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
     let durableImages: NIOLockedValueBox<DurableImages?> = NIOLockedValueBox(nil)
     let imageSupplier: NIOLockedValueBox<(any ImageSupplier)?> = NIOLockedValueBox(nil)
+    /// Without it, the logs of containers that are removed are deleted.
+    package let keptLogs: KeptLogs?
     package let probeGate: ProbeGate = ProbeGate()
     private let logRotator: LogRotator = LogRotator()
     private let preferredAddress: PreferredAddress = PreferredAddress()
@@ -50,9 +52,9 @@ package final class RuntimeClient: Sendable {
     /// - Parameter endpoint: the path of the runtime's socket; `unix://` before it is allowed.
     package init(
         endpoint: String, driver: (any BuiltInDriver)? = nil,
-        fifoDirectory: String = GuardFile.folder
+        fifoDirectory: String = GuardFile.folder, keptLogs: KeptLogs? = nil
     ) throws {
-        (self.driver, self.fifoDirectory) = (driver, fifoDirectory)
+        (self.driver, self.fifoDirectory, self.keptLogs) = (driver, fifoDirectory, keptLogs)
         let path = endpoint.hasBytePrefix("unix://") ? String(endpoint.dropFirstBytes(7)) : endpoint
         self.endpoint = path
         let transport = try HTTP2ClientTransport.Posix(
@@ -268,6 +270,7 @@ package final class RuntimeClient: Sendable {
                 watchGroup(cgroup, isGone: true)
                 try clearGoneGroup(cgroup)
             }
+            if let logDirectory { keptLogs?.keep(podDirectory: logDirectory) }
             try PodFiles.removePodDirectory(path, logDirectory: logDirectory)
         }
     }

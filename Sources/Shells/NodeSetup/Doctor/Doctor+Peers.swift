@@ -43,9 +43,9 @@ extension Doctor {
     private static let clockFix: String =
         "apt install systemd-timesyncd && timedatectl set-ntp true"
 
-    /// Only the node to join through is an error: `up` must work while another node is down.
+    /// `up` must work while another node is down, and needs only the node to join through.
     func examinePeers(
-        _ members: [ClusterMember]
+        _ members: [ClusterMember], isFailureAnError: Bool = false
     ) async -> (reach: [HostProblem], clock: [HostProblem]) {
         var targets: [(host: String, port: Int, isRequired: Bool)] = members.compactMap { member in
             member.address.map { ($0, configuration.api.port, false) }
@@ -63,7 +63,8 @@ extension Doctor {
                 HostProblem(
                     "gossip (udp port \(configuration.mesh.port)) sees \(member.name) "
                         + "as \(member.status)",
-                    fix: "run \"podmesh doctor\" on \(member.name)", isError: false))
+                    fix: "run \"podmesh doctor\" on \(member.name)",
+                    isError: isFailureAnError && member.status == "failed"))
         }
         for probe in probes {
             let found: (reach: [HostProblem], clock: [HostProblem]) = await probe.value

@@ -38,7 +38,10 @@ package struct Doctor: Sendable {
             // The other checks would advise it how to run as its original.
             return DoctorReport(checks: [("identity", [copy])])
         }
-        let peers: (reach: [HostProblem], clock: [HostProblem]) = await examinePeers(members ?? [])
+        let isWorker: Bool = IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker
+        // On a server, the check of the cluster fails for a node that is down.
+        let peers: (reach: [HostProblem], clock: [HostProblem]) =
+            await examinePeers(members ?? [], isFailureAnError: includingNode && isWorker)
         var report: DoctorReport = DoctorReport(checks: [
             ("programs", programs), ("service", service), ("cgroups", CgroupControllers.problems),
             ("kernel", kernel),
@@ -57,8 +60,9 @@ package struct Doctor: Sendable {
                 report.add([damage], to: "state")
             }
             report.add(await OrphanedVolumes.problems(configuration), to: "disk")
-            if !IdentityDirectory(dataDirectory: configuration.dataDirectory).isWorker {
+            if !isWorker {
                 await addBackups(to: &report)
+                await addCluster(to: &report)
             }
             let reason: String? = await NodeReadiness.obstacle(of: configuration)
             let problem: HostProblem? = reason.map {

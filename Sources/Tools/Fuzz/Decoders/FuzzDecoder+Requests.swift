@@ -148,7 +148,7 @@ enum RequestSamples {
         case .commit(let commit):
             return judge(commit.response.finish(at: Revision(server.store.revision.number + 1)))
         case .watch, .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip,
-            .failover, .ask:
+            .failover, .inspect, .ask:
             return .accepted
         }
     }

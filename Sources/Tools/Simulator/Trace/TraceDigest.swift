@@ -56,7 +56,7 @@ enum TraceDigest {
         case .beginWatch(let ticket, _), .endWatch(let ticket), .openStream(let ticket, _),
             .issueToken(let ticket, _), .issuePodToken(let ticket, _), .answerCall(let ticket, _),
             .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
-            .watchGossip(let ticket), .forecastFailover(let ticket, _),
+            .watchGossip(let ticket), .forecastFailover(let ticket, _), .inspect(let ticket, _),
             .serveOpenIDKeys(let ticket), .scan(let ticket, _), .barrierPassed(let ticket, _),
             .gatherUsage(let ticket, _, _), .sign(let ticket, _), .callWebhook(let ticket, _),
             .probeExtension(let ticket, _), .seated(let ticket), .annotateAudit(let ticket, _):

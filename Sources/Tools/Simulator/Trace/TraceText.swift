@@ -95,6 +95,7 @@ enum TraceText {
         case .serveMachineLogs(let ticket, _): "logs \(ticket.number)"
         case .annotateAudit(let ticket, _): "audit \(ticket.number)"
         case .seated(let ticket): "seated \(ticket.number)"
+        case .inspect(let ticket, _): "inspect \(ticket.number)"
         case .forecastFailover(let ticket, _): "failover \(ticket.number)"
         case .watchGossip(let ticket): "gossip \(ticket.number)"
         case .serveOpenIDKeys(let ticket): "keys \(ticket.number)"

@@ -49,7 +49,7 @@ extension World {
         // The clients of a simulation speak to the API.
         case .annotateAudit, .answerCall, .seated: break
         case .serveMetrics(let ticket, _), .serveMachineLogs(let ticket, _),
-            .forecastFailover(let ticket, _),
+            .forecastFailover(let ticket, _), .inspect(let ticket, _),
             .serveOpenIDKeys(let ticket), .watchGossip(let ticket), .gatherUsage(let ticket, _, _):
             answer(ticket, .response(APIResponse(code: 200, body: [])))
         case .measureUsage(let contacts):

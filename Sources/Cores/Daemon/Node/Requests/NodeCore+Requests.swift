@@ -145,6 +145,7 @@ extension NodeCore {
         case .openIDKeys: out.append(.serveOpenIDKeys(ticket))
         case .gossip: out.append(.watchGossip(ticket))
         case .failover(let node): out.append(.forecastFailover(ticket, node: node))
+        case .inspect(let inspection): out.append(.inspect(ticket, inspection))
         case .commit, .watch, .ask: out.append(.respond(ticket, .status(.needsServer)))
         }
     }

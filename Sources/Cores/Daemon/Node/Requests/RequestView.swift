@@ -64,6 +64,8 @@ package final class RequestView: Sendable {
         api.screen(request, snapshot: snapshot, at: wall)
     }
 
+    package func rights(of user: UserInfo) -> ReadRights { api.rights(of: user, in: snapshot) }
+
     /// A server's response to a worker that asks about a client of its kubelet.
     package func review(
         _ access: KubeletAccess, claims: TokenClaims?, for worker: MachineName, at wall: WallTime

@@ -204,7 +204,8 @@ extension ServerCore {
         case .watch(let stream):
             node.pending.remove(number)
             beginWatch(ticket, stream, of: client, at: now, into: &out)
-        case .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip, .failover:
+        case .stream, .issueToken, .proxy, .usage, .metrics, .openIDKeys, .gossip, .failover,
+            .inspect:
             node.respond(outcome, number, ticket, evaluations: evaluations, at: now, into: &out)
         case .ask(let calls, let answers):
             ask(calls, answers, number, at: now, into: &out)

@@ -38,7 +38,8 @@ extension ServerCore {
             let message: String =
                 (try? JSON(parsing: response.body))?["message"]?.string ?? Self.noToken
             denyToken(to: recipient, StatusError(.notFound, message), number, at: now)
-        case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .gossip, .failover:
+        case .commit, .watch, .stream, .proxy, .usage, .metrics, .openIDKeys, .gossip, .failover,
+            .inspect:
             denyToken(to: recipient, StatusError(.internalError, Self.noToken), number, at: now)
         }
     }

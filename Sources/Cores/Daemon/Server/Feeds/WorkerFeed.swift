@@ -134,6 +134,10 @@ struct WorkerFeed: Sendable {
             if shared.owned[node]?.contains(key) == true {
                 let pod: Pod? = key.resource == "pods" ? read(key).map(Pod.init) : nil
                 needed = pod?.neededObjects { read(Key($0)) }.map(Key.init) ?? []
+                // Kept logs note the namespace's UID. A mirror Pod needs nothing, and gets nothing.
+                if pod != nil, needed?.isEmpty == false {
+                    needed?.append(Key(ObjectKey(.namespaces, name: key.namespace)))
+                }
             }
             if needs[key] != needed { (needs[key], isChanged) = (needed, true) }
         }

@@ -4,8 +4,10 @@ import OutboundHTTP
 
 /// Where an API server listens.
 package struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
-    let host: String
-    let port: UInt16
+    package let host: String
+    package let port: UInt16
+
+    package init(host: String, port: UInt16) { (self.host, self.port) = (host, port) }
 
     package var description: String { HTTPAction.authority(host, port) }
 }

@@ -1,17 +1,18 @@
 import Base
 import Glibc
+package import HostSystem
 import JSON
 import NIOConcurrencyHelpers
-import NIOCore
+package import NIOCore
 import NIOHTTP1
-import OutboundHTTP
+package import OutboundHTTP
 
 /// A response of the API other than 200.
-struct Rejection: Error {
-    let code: Int
-    let message: String
+package struct Rejection: Error {
+    package let code: Int
+    package let message: String
 
-    init(code: Int, body: [UInt8]) {
+    package init(code: Int, body: [UInt8]) {
         self.code = code
         message =
             (try? JSON(parsing: body))?["message"]?.string
@@ -20,26 +21,26 @@ struct Rejection: Error {
 }
 
 /// Reads from one API server at a time, with the user's credentials. It can send only GET.
-final class APIClient: Sendable {
+package final class APIClient: Sendable {
     private struct State {
         var server: ServerAddress
         /// The connections of open streams.
         var channels: [ObjectIdentifier: any Channel] = [:]
     }
 
-    let configuration: ClientConfiguration
+    package let configuration: ClientConfiguration
     private let state: NIOLockedValueBox<State>
     private let pool: ConnectionPool = ConnectionPool(idleMax: 16)
 
-    init(_ configuration: ClientConfiguration) {
+    package init(_ configuration: ClientConfiguration) {
         self.configuration = configuration
         state = NIOLockedValueBox(State(server: configuration.server))
     }
 
-    var server: ServerAddress { state.withLockedValue { $0.server } }
+    package var server: ServerAddress { state.withLockedValue { $0.server } }
 
     /// Moves to another server, and ends the streams from the former one.
-    func use(_ server: ServerAddress) {
+    package func use(_ server: ServerAddress) {
         let former: [any Channel] = state.withLockedValue { state in
             guard state.server != server else { return [] }
             state.server = server
@@ -48,7 +49,7 @@ final class APIClient: Sendable {
         for channel in former { channel.close(promise: nil) }
     }
 
-    func get(
+    package func get(
         _ path: String, from other: ServerAddress? = nil, timeout: TimeAmount = .seconds(5)
     ) async throws -> HTTPClient.Response {
         let server: ServerAddress = other ?? self.server
@@ -56,23 +57,50 @@ final class APIClient: Sendable {
             .request(.GET, path, headers: headers(for: server))
     }
 
-    /// Hands over the lines of a response as they arrive, and reads no faster than they are taken.
-    /// The first call, without lines, tells that the server has accepted the request.
-    func stream(
-        _ path: String, lineBytesMax: Int, _ take: ([[UInt8]]) async throws -> Void
-    ) async throws {
+    /// Hands over a response as it arrives, and reads no faster than it is taken. The first call,
+    /// without bytes, tells that the server has accepted the request.
+    package func stream(_ path: String, _ take: ([UInt8]) async throws -> Void) async throws {
         let server: ServerAddress = self.server
-        var splitter: LineSplitter = LineSplitter(lineBytesMax: lineBytesMax)
         let rejected: HTTPClient.Response? = try await client(of: server, timeout: .seconds(5))
             .stream(path, headers: headers(for: server)) { [self] channel in
                 try register(channel, to: server)
                 try Self.keepAlive(channel)
-            } _: { bytes in
-                let lines: [[UInt8]] = splitter.lines(in: bytes)
-                if bytes.isEmpty || !lines.isEmpty { try await take(lines) }
+            } _: {
+                try await take($0)
             }
         if let rejected { throw Rejection(code: rejected.code, body: rejected.body) }
+    }
+
+    /// The same in lines.
+    package func stream(
+        _ path: String, lineBytesMax: Int, _ take: ([[UInt8]]) async throws -> Void
+    ) async throws {
+        var splitter: LineSplitter = LineSplitter(lineBytesMax: lineBytesMax)
+        try await stream(path) { bytes in
+            let lines: [[UInt8]] = splitter.lines(in: bytes)
+            if bytes.isEmpty || !lines.isEmpty { try await take(lines) }
+        }
         if !splitter.rest.isEmpty { try await take([splitter.rest]) }
+    }
+
+    /// Says what to do about a request that has failed.
+    package func failure(_ error: any Error) -> ShellError {
+        let operation: String = "connect to https://\(server)"
+        guard let rejection = error as? Rejection else {
+            return ShellError(
+                .unreachable, operation,
+                underlying: "\(HTTPClient.reason(of: error)); check the kubeconfig, or name "
+                    + "another node with --server")
+        }
+        guard rejection.code == 401 else {
+            return ShellError(
+                .badRequest, "ask https://\(server)",
+                underlying: rejection.message.escapedForTerminal)
+        }
+        return ShellError(
+            .identity, operation,
+            underlying: "the credentials were rejected; get a new token, or a new kubeconfig "
+                + "from \"podmesh kubeconfig\"")
     }
 
     private func client(of server: ServerAddress, timeout: TimeAmount) -> HTTPClient {
@@ -109,6 +137,6 @@ final class APIClient: Sendable {
     }
 
     private func headers(for server: ServerAddress) -> [(String, String)] {
-        [("host", "\(server)"), ("user-agent", "podmesh-dashboard")] + configuration.headers
+        [("host", "\(server)"), ("user-agent", "podmesh")] + configuration.headers
     }
 }
