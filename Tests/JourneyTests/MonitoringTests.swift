@@ -16,8 +16,12 @@ extension JourneyTests {
             #expect(result.succeeded && result.lines.contains("ok \(check)"), "\(result)")
         }
 
-        @Test(arguments: ["causes", "logs", "tenants", "dead_leader", "dashboard"])
-        func `users are told, see why, and find their logs`(check: String) async throws {
+        @Test(.needsTraefik) func `why finds the cause of each broken application`() async throws {
+            try await Self.run("causes")
+        }
+
+        @Test(arguments: ["logs", "tenants", "dead_leader", "dashboard"])
+        func `users are told, and find their logs`(check: String) async throws {
             try await Self.run(check)
         }
 

@@ -179,18 +179,20 @@ package struct AlertRules: Sendable {
                 != nil
     }
 
-    /// What a server without a leader finds. The first by name of those that it hears tells of it.
+    /// What a server without a leader finds. The first by name of those that it hears tells of it,
+    /// and one that has told sees it through.
     package static func lostQuorum(
-        _ view: DaemonView, seenBy name: String, liveServers: [String], previous: [Alert],
+        _ view: DaemonView, seenBy name: String, liveServers: [String], previous: AlertLedger,
         at now: WallTime
     ) -> [Alert] {
-        guard !view.hasLeader, !previous.isEmpty || liveServers.allSatisfy({ name <= $0 })
-        else { return [] }
+        let hasTold: Bool =
+            !previous.alerts.isEmpty && previous.mailboxes.values.contains { !$0.isEmpty }
+        guard !view.hasLeader, hasTold || liveServers.allSatisfy({ name <= $0 }) else { return [] }
         var alert: Alert = Alert(
             .noQuorum, "cluster",
             "Server \(name) reaches no quorum, so nothing can be changed and no Pod is replaced",
             fix: "start the other servers; \"podmesh members\" lists them")
-        alert.since = min(previous.first?.since ?? now, now)
+        alert.since = min(previous.alerts.first?.since ?? now, now)
         return [alert]
     }
 }

@@ -14,6 +14,7 @@ package struct Notifier: Sendable {
     }
 
     private struct Line {
+        var receiver: Receiver?
         var isBusy: Bool = false
         var dueAt: Instant = .zero
         var failingSince: Instant?
@@ -41,6 +42,8 @@ package struct Notifier: Sendable {
             var (mailbox, line): (Mailbox, Line) =
                 (ledger.mailboxes[name] ?? Mailbox(), lines[name] ?? Line())
             defer { (ledger.mailboxes[name], lines[name]) = (mailbox, line) }
+            // One that has been corrected is tried at once.
+            if exchange(&line.receiver, with: receiver) != receiver { line.dueAt = now }
             let isHeartbeat: Bool = receiver.format == .heartbeat
             if !isHeartbeat,
                 let wait = mailbox.follow(ledger.alerts, delay: receiver.period, at: wall)

@@ -131,7 +131,7 @@ extension Diagnoser {
             || container.end.map { $0.exitCode != 0 || restarts } ?? false
         if isDown || isCrashing(container), let end = container.lastEnd {
             var witness: Finding.Witness = witness
-            witness.endedAt = end.finishedAt
+            (witness.startedAt, witness.endedAt) = (end.startedAt, end.finishedAt)
             return explain(end, of: container, in: pod, own).with(witness)
         }
         guard let since = container.runningSince else { return nil }
@@ -202,18 +202,14 @@ extension Diagnoser {
                 "\(subject) ran out of memory\(limit)\(count)",
                 fix: "raise its resources.limits.memory, or make it use less")
         }
-        // The kubelet drops Events that come too often, so that of this run may be missing.
-        let wasSignalled: Bool = [137, 143].contains(end.exitCode)
         let kill: Event? = events.first {
-            ($0.reason == "Killing" && $0.message.containsBytes(" probe")
-                || $0.reason == "FailedPostStartHook")
-                && (wasSignalled || $0.time >= end.startedAt ?? $0.time)
+            $0.reason == "Killing" && $0.time >= end.startedAt ?? $0.time
         }
-        if kill?.reason == "FailedPostStartHook" {
+        if kill?.message == "FailedPostStartHook" {
             let message: String = "\(subject) is killed, because its postStart hook fails\(count)"
             return Finding(.crash, pod.key, message, fix: "correct its postStart hook")
         }
-        if let kill {
+        if let kill, kill.message.containsBytes(" probe") {
             let kind: String = kill.message.containsBytes("failed startup") ? "startup" : "liveness"
             let failure: Event? = events.first { $0.message.lowercased().hasBytePrefix(kind) }
             return Finding(

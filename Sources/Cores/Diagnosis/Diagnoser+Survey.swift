@@ -26,8 +26,9 @@ extension Diagnoser {
             guard !pod.isFinished, !pod.isBeingDeleted, !isSound(pod) else { return }
             suspects[evidence.workload(of: pod)] = false
         }
-        try? evidence.forEach(.jobs, in: namespace, mentioning: ["\"type\":\"Failed\""]) { json in
+        try? evidence.forEach(.jobs, in: namespace) { json in
             let job: Workload = Workload(.jobs, json)
+            guard job.condition("Complete") == nil, job.readyCount == 0 else { return }
             let owner: OwnerReference? = job.metadata.controller
             let isScheduled: Bool = owner?.kind == Resource.cronJobs.kind
             let cronJob: ObjectKey =
@@ -53,6 +54,8 @@ extension Diagnoser {
             let finding: Finding = examine(key)
             guard finding.rank > 1, finding.cause != .noPods, evidence.snapshot[key] != nil
             else { continue }
+            // The node's own alert stands for all of its DaemonSets.
+            if key.resource == .daemonSets, finding.cause == .nodeDown { continue }
             // A crash loop is Ready now and then.
             let hasNone: Bool = censuses["\(key.namespace) \(key.title)"]?.readyCount == 0
             ailments.append(

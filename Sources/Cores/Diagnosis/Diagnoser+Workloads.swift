@@ -74,9 +74,10 @@ extension Diagnoser {
         }
         let pods: PodCensus = try census(of: workload)
         let summary: String = "\(min(pods.readyCount, wanted)) of \(wanted.counted("Pod")) ready"
-        // A lost node's Pods stay for a while beside their replacements.
+        // A lost node's Pods stay for a while beside their replacements. A DaemonSet has none.
+        let isReplaced: Bool = pods.readyCount >= wanted && key.resource != .daemonSets
         let trouble: Finding? = pods.troubled.map { examine($0) }
-            .filter { $0.cause != .nodeDown || pods.readyCount < wanted }.clearest
+            .filter { $0.cause != .nodeDown || !isReplaced }.clearest
         if let trouble, trouble.rank > 1 { return trouble.under(key, summary) }
         if let failure = workload.condition("ReplicaFailure") {
             return Self.rejection(of: key, failure.message)

@@ -34,13 +34,14 @@ package struct Finding: Sendable, Codable, Equatable {
         package var workload: String?
         package var container: String?
         package var node: String?
-        /// When the container ended, if it has.
+        /// Of the container's run, if that is over.
+        package var startedAt: WallTime?
         package var endedAt: WallTime?
     }
 
     package static let logLinesMax: Int = 3
     private static let linksMax: Int = 5
-    private static let messageBytesMax: Int = 400
+    private static let messageBytesMax: Int = 320
 
     /// Nil if the object is healthy.
     package let cause: Cause?
@@ -84,12 +85,14 @@ package struct Finding: Sendable, Codable, Equatable {
         return result
     }
 
-    /// One line of limited length.
+    /// One line of limited length. A long error has its cause at its end.
     package static func shortened(_ text: String) -> String {
-        let line: [UInt8] = text.utf8.split { $0 == 0x0A }.joined(separator: [0x20])
-            .prefix(messageBytesMax + 1).map { $0 }
-        return String(decoding: line.prefix(messageBytesMax), as: UTF8.self)
-            + (line.count > messageBytesMax ? "…" : "")
+        var line: [UInt8] = Array(text.utf8.split { $0 == 0x0A }.joined(separator: [0x20]))
+        if line.count > messageBytesMax {
+            line.replaceSubrange(
+                messageBytesMax / 2..<line.count - messageBytesMax / 2, with: " … ".utf8)
+        }
+        return String(decoding: line, as: UTF8.self)
     }
 
     /// At most ten lines.

@@ -30,7 +30,9 @@ struct Workload {
     }
 
     var readyCount: Int {
-        Int(clamping: (status["readyReplicas"] ?? status["numberReady"])?.integer ?? 0)
+        Int(
+            clamping: (status["readyReplicas"] ?? status["numberReady"] ?? status["ready"])?.integer
+                ?? 0)
     }
 
     /// Nil unless it is true.

@@ -62,7 +62,10 @@ struct EventRecorder: Sendable {
         var event = event
         event.message = Self.brief(event.message)
         let (key, told) = combine(event, subject.uid, now)
-        guard waiting.count < limits.eventsWaitingMax, takeToken(subject.uid, now) else { return }
+        // Only this Event tells a probe's kill from a crash, and restarts have their own back-off.
+        let isKill: Bool = event.reason == "Killing"
+        guard waiting.count < limits.eventsWaitingMax, isKill || takeToken(subject.uid, now)
+        else { return }
         if entries[key] != nil {
             entries[key]?.count += 1
             entries[key]?.last = wall

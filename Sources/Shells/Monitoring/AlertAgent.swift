@@ -98,7 +98,7 @@ package actor AlertAgent {
         own.ledger.alerts = AlertRules.lostQuorum(
             view.daemon, seenBy: host.name,
             liveServers: view.peers.filter { !$0.isWorker }.map(\.name.text),
-            previous: own.ledger.alerts, at: .now)
+            previous: own.ledger, at: .now)
         if view.daemon.hasLeader { own.withdrawUnsent() }
         let deliveries: [Notifier.Delivery] =
             own.step(receivers.all.filter { $0.value.format != .heartbeat }, at: .now, .now)
@@ -143,10 +143,8 @@ package actor AlertAgent {
     }
 
     private func save(_ ledger: AlertLedger, isNew: Bool) async {
-        let write: ObjectWrite =
-            isNew ? .create(.configMaps, ledger.configMap) : .update(.configMaps, ledger.configMap)
         let isSaved: Bool? = await Self.within(Self.savePatience) { [api] in
-            (try? await api.perform(write)) != nil
+            (try? await api.perform(ledger.write(isNew: isNew))) != nil
         }
         if isSaved != true { saveAt = .now + Self.period }
     }

@@ -15,10 +15,10 @@ extension AlertLedger {
         self = (try? JSONDecoder().decode(Self.self, from: Data(text.utf8))) ?? AlertLedger()
     }
 
-    var configMap: JSON {
+    func write(isNew: Bool) -> ObjectWrite {
         var object: JSON = Self.key.emptyObject
         object["data"] = [Self.field: .string(String(decoding: jsonBytes, as: UTF8.self))]
-        return object
+        return isNew ? .create(.configMaps, object) : .patch(Self.key, object)
     }
 }
 

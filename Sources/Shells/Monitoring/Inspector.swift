@@ -16,8 +16,8 @@ import StoreViews
 /// Serves `/podmesh/v1/logs`, `why` and `health` on a server. Each shows only what its user may
 /// read through the API.
 package final class Inspector: Sendable {
-    private static let requestsMax: Int = 64
-    private static let requestsPerUserMax: Int = 16
+    private static let requestsMax: Int = 96
+    private static let requestsPerUserMax: Int = 48
     private static let ailmentsMax: Int = 30
 
     private let host: MonitorHost
@@ -98,6 +98,7 @@ package final class Inspector: Sendable {
         )
         query.workloads = witness.workload.map { [$0] } ?? []
         // The API's times have whole seconds.
+        query.from = witness.startedAt?.logTime ?? 0
         query.through = witness.endedAt.map { ($0 + .seconds(1)).logTime } ?? .max
         let nodes: [String] = witness.node.map { [$0] } ?? [host.name] + view.peers.map(\.name.text)
         finding.logs = await lines(query, on: nodes, view)

@@ -61,8 +61,10 @@ struct AlertRulesTests {
         var view = scene.view
         view.hasLeader = false
         let counts = ["a", "c"].map {
-            AlertRules.lostQuorum(view, seenBy: $0, liveServers: ["b"], previous: [], at: scene.now)
-                .count
+            AlertRules.lostQuorum(
+                view, seenBy: $0, liveServers: ["b"], previous: AlertLedger(), at: scene.now
+            )
+            .count
         }
         #expect(counts == [1, 0])
     }

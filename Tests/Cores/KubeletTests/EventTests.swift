@@ -5,9 +5,9 @@ import Objects
 import Testing
 
 @Suite struct EventTests {
-    private func failing(_ world: World) {
+    private func failing(_ world: World, threshold: JSON = 1_000) {
         let probe: JSON = [
-            "exec": ["command": ["check"]], "periodSeconds": 1, "failureThreshold": 1_000,
+            "exec": ["command": ["check"]], "periodSeconds": 1, "failureThreshold": threshold,
         ]
         world.apply(
             makePod(spec: [
@@ -27,6 +27,15 @@ import Testing
         world.run(for: .minutes(20))
         let later = world.eventDocuments.first { $0["reason"] == "Unhealthy" }
         #expect(later?["count"] == 26)
+    }
+
+    @Test func `every kill by a probe is counted, also after the burst`() {
+        let world = World()
+        world.runtime.execExitCodes["check"] = 1
+        failing(world, threshold: 40)
+        world.run(for: .minutes(4))
+        let kills = world.eventDocuments.first { $0["reason"] == "Killing" }
+        #expect(kills?["count"]?.integer ?? 0 >= 3)
     }
 
     @Test func anEventThatIsGoneFromTheAPIIsMadeAnewWithItsCount() {

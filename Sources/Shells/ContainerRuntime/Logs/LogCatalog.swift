@@ -11,7 +11,7 @@ struct LogCatalog {
         let container: String
         let path: String
         let inode: ino_t
-        let size: Int
+        var size: Int
         let modifiedAt: LogTime
         /// No earlier line may be shown.
         let start: LogTime

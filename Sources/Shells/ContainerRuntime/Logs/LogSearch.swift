@@ -180,11 +180,9 @@ package struct LogSearch {
                 count *= 4
                 continue
             }
-            // Without a line feed, it is what a power cut has left.
-            cursor.offset =
-                taken > 0 || bytes.count == count
-                ? cursor.offset + (taken > 0 ? taken : count)
-                : max(cursor.offset, cursor.entry.size)
+            cursor.offset += taken > 0 || bytes.count < count ? taken : count
+            // The rest is still being written, or a power cut has left it.
+            if taken == 0, bytes.count < count { cursor.entry.size = cursor.offset }
             break
         }
         let isOver: Bool = isLast || cursor.entry.modifiedAt + Self.slack < WallTime.now.logTime

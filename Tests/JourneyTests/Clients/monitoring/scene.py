@@ -77,7 +77,7 @@ def use_api_of(node):
 
 
 def leader():
-    return json.loads(shell("podmesh status --output json"))["raft"]["leader"]
+    return json.loads(shell("podmesh status"))["raft"]["leader"]
 
 
 def namespace(name):

@@ -72,7 +72,6 @@ def wait_for_doctor(text, node="machine-1", fails=False):
 @check
 def causes():
     """A model wrote the applications and their labels, without sight of the rules."""
-    configure("machine-1", "traefik", "addons: {traefik: true}")
     cases = []
     for path in sorted((Path(__file__).parent / "applications").iterdir()):
         subject, cause = re.findall(r"^# (?:ask|cause): (\S+)", path.read_text(), re.MULTILINE)
