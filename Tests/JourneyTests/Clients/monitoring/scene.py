@@ -65,6 +65,7 @@ def configure(node, name, text=""):
     """Replaces the line of the configuration that has this name, and restarts the daemon."""
     shell(
         f"""sed -i /{name}/d /etc/podmesh/config.yaml; echo '{text}' >>/etc/podmesh/config.yaml
+        sync /etc/podmesh/config.yaml /etc/podmesh
         while pkill --full '^podmesh run'; do sleep 0.2; done; podmesh up""",
         node,
     )

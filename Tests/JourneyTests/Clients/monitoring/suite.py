@@ -45,7 +45,7 @@ def wait_for_cause(cause, *arguments):
         expect((finding["cause"] or "healthy") == cause, finding)
         return finding
 
-    return eventually(f"{arguments} is {cause}", has_cause, within=180)
+    return eventually(f"{arguments} is {cause}", has_cause, within=120)
 
 
 def wait_for_lines(lines, *arguments):
@@ -117,7 +117,7 @@ def logs():
     # Its node loses power, and returns after the Pod has been replaced.
     kubectl("cordon", *SERVERS)
     deploy(client, "db", "echo started; sleep 9999")
-    wait_for_lines(["started"], "-n=shop", "deployment/db")
+    first = eventually("it has started", lambda: podmesh("logs", "-n=shop", "deployment/db"))
     kubectl("uncordon", *SERVERS)
     shell("sync", WORKER)
     with Follower("-n=shop", "ds/agent", "--grep=up") as follower:
@@ -130,7 +130,7 @@ def logs():
         boot(WORKER)
         follower.wait_for("/main up", 5)
     client("delete", "deployment", "db", "--cascade=foreground", timeout=180)
-    wait_for_lines(["started"] * 2, "-n=shop", "deployment/db")
+    expect(WORKER in first and podmesh("logs", "-n=shop", "deployment/db").startswith(first))
     kubectl("delete", "namespace", "shop")
 
 
@@ -177,9 +177,7 @@ def dead_leader():
         survivor = next(node for node in SERVERS if node != dead)
         use_api_of(survivor)
         script("kill", dead)
-        killed_at = time.time()
         fired = webhook.wait_for(f"firing NodeDown node/{dead}")
-        print(f"monitoring: told {fired['at'] - killed_at - 5:.1f} s after the delay")
         for node in [survivor, WORKER]:
             wait_for_doctor(dead, node, fails=True)
         equal(why(f"node/{dead}")["cause"], "NodeDown")
@@ -233,9 +231,11 @@ def receivers():
     shell(f"{add} x ntfy.sh/topic --format ntfy", fails=True, says="must begin with https://")
     shell(f"{add} x https://ntfy.sh --format ntfy", fails=True, says="end with the topic")
     shell(f"{add} x http://x/y --format json", WORKER, fails=True, says="server")
-    kubectl("annotate", "node", "machine-2", "podmesh.io/version=0.17.0", "--overwrite")
-    shell(f"{add} x http://x/y --format json", fails=True, says="machine-2 runs podmesh 0.17.0")
-    configure("machine-2", "nothing")
+    metadata = {"name": "old", "annotations": {"podmesh.io/version": "0.17.0"}}
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": metadata}
+    kubectl("create", "--filename=-", stdin=json.dumps(node))
+    shell(f"{add} x http://x/y --format json", fails=True, says="old runs podmesh 0.17.0")
+    kubectl("delete", "node", "old")
     with (
         contextlib.ExitStack() as cleanup,
         receiving(broken="/fail-SECRET --format json --delay 0") as webhook,
