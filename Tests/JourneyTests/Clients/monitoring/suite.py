@@ -350,12 +350,12 @@ def full_disk():
         eventually("they are gone", lambda: not messages("-n=filling", "--grep=^200000"))
         time.sleep(12)
         expect("Evict" not in kubectl("get", "events", "--all-namespaces"))
-        shell("rm /var/lib/podmesh/ballast", node)
+        shell("rm /var/lib/podmesh/ballast; sync /var/lib/podmesh", node)
         webhook.wait_for(f"resolved DiskFilling node/{node}", within=90)
         webhook.seen.clear()
         shell("fallocate --length 99G /var/lib/podmesh/ballast || :", node)
         webhook.wait_for(f"firing DiskFilling node/{node}", within=90)
-        shell("rm /var/lib/podmesh/ballast", node)
+        shell("rm /var/lib/podmesh/ballast; sync /var/lib/podmesh", node)
     kubectl("delete", "namespace", "filling")
 
 
