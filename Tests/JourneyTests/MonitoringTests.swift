@@ -27,7 +27,9 @@ extension JourneyTests {
 
         /// Only `test --all` runs these.
         @Suite struct Slow {
-            @Test(arguments: ["receivers", "lost_quorum", "crash_loop", "backups", "full_disk"])
+            @Test(arguments: [
+                "receivers", "lost_quorum", "crash_loop", "backups", "full_pvc", "full_disk",
+            ])
             func `also when receivers, quorums and disks fail`(check: String) async throws {
                 try await Monitoring.run(check)
             }

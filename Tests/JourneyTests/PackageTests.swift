@@ -63,14 +63,16 @@ extension JourneyTests {
                 try await cluster.dig("machine-2", ["busybox-2.default-subdomain"]).count == 1
             }
             for machine in cluster.names {
-                let report = try await shell(machine, "podmesh doctor --output json").output
+                let report = try await shell(machine, "podmesh doctor --output json || :").output
                 let checks = try JSONDecoder().decode(
                     [[String: String]].self, from: Data(report.utf8))
                 // Only the lack of systemd is worth a warning, and that of Traefik's image.
-                let traefik =
-                    "Service kube-system/traefik is not served: no Ready node has a ready endpoint"
-                let unusual = checks.filter { $0["status"] != "ok" && $0["message"] != traefik }
-                    .map { $0["check"] }
+                let traefik: [String?] = [
+                    "Service kube-system/traefik is not served: no Ready node has a ready endpoint",
+                    "kube-system/daemonset/traefik is down (ImagePull)",
+                ]
+                let unusual = checks.filter { $0["status"] != "ok" }
+                    .filter { !traefik.contains($0["message"]) }.map { $0["check"] }
                 #expect(unusual == ["service"], "\(report)")
             }
             let versions = try await shell("machine-3", "nft --version; containerd --version")

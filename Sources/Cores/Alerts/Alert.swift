@@ -1,4 +1,5 @@
 package import Base
+import JSON
 package import Objects
 
 /// A state of the cluster that somebody should know of.
@@ -32,6 +33,7 @@ package struct Alert: Sendable, Equatable, Codable {
 /// A time in which a node was off or unreachable.
 package struct Outage: Sendable, Equatable, Codable {
     package let node: String
+    /// The same as ``until`` if no leader has seen it, and only a new boot tells of it.
     package let from: WallTime
     package var until: WallTime?
 }
@@ -46,6 +48,8 @@ package struct AlertLedger: Sendable, Equatable, Codable {
     package var alerts: [Alert] = []
     /// The oldest first.
     package private(set) var outages: [Outage] = []
+    /// By node.
+    private var bootIDs: [String: String] = [:]
     /// By the receiver's name.
     package var mailboxes: [String: Mailbox] = [:]
 
@@ -61,6 +65,16 @@ package struct AlertLedger: Sendable, Equatable, Codable {
             guard !outages.contains(where: { $0.node == node.name && $0.until == nil })
             else { continue }
             outages.append(Outage(node: node.name, from: now))
+        }
+        let known: [String: String] = exchange(&bootIDs, with: [:])
+        for node in nodes {
+            bootIDs[node.name] = node.bootID ?? known[node.name]
+            guard let former = known[node.name], former != bootIDs[node.name],
+                !outages.contains(where: {
+                    $0.node == node.name && now - ($0.until ?? now) < .seconds(30)
+                })
+            else { continue }
+            outages.append(Outage(node: node.name, from: now, until: now))
         }
         // Only a new entry pushes old ones out, so a clock that is wrong for a while loses none.
         guard outages.last?.from == now else { return }
@@ -83,5 +97,13 @@ package struct NodeCheck: Sendable, Equatable, Codable {
     package init(diskPercent: Int, claimPercents: [String: Int], hasSnapshotFailed: Bool) {
         (self.diskPercent, self.claimPercents) = (diskPercent, claimPercents)
         self.hasSnapshotFailed = hasSnapshotFailed
+    }
+}
+
+extension Node {
+    fileprivate var bootID: String? {
+        json[path: ["status", "nodeInfo", "bootID"]]?.string.map {
+            String(decoding: $0.utf8.prefix(36), as: UTF8.self)
+        }
     }
 }

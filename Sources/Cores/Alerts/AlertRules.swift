@@ -190,8 +190,9 @@ package struct AlertRules: Sendable {
         guard !view.hasLeader, hasTold || liveServers.allSatisfy({ name <= $0 }) else { return [] }
         var alert: Alert = Alert(
             .noQuorum, "cluster",
-            "Server \(name) reaches no quorum, so nothing can be changed and no Pod is replaced",
-            fix: "start the other servers; \"podmesh members\" lists them")
+            "Server \(name) reaches no quorum. Unless it is only cut off itself, nothing can be "
+                + "changed and no Pod is replaced",
+            fix: "check its network, and start the other servers; \"podmesh members\" lists them")
         alert.since = min(previous.alerts.first?.since ?? now, now)
         return [alert]
     }

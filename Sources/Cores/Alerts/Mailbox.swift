@@ -36,7 +36,7 @@ package struct Mailbox: Sendable, Equatable, Codable {
                 Notice(
                     id: id, .firing, kind: alert.kind.rawValue, object: alert.object,
                     message:
-                        "\(alert.message), since \(alert.since.rfc3339). To fix: \(alert.fix).",
+                        "\(alert.message) (since \(alert.since.rfc3339)). To fix: \(alert.fix).",
                     at: now))
         }
         let present: Set<String> = Set(alerts.map(\.key))

@@ -64,11 +64,11 @@ extension Diagnoser {
             selector.text, in: key.namespace, mentioning: "\"\(label.key)\":\"\(label.value)\""
         ) { selector.matches($0.metadata.labels) }
         guard pods.activeCount > 0 else { return explainEmptiness(of: service, pods) }
-        let summary: String = "\(pods.readyCount) of \(pods.activeCount.counted("Pod")) ready"
+        let summary: String = "\(pods.readyCount) of \(pods.activeCount.counted("Pod")) healthy"
         var findings: [Finding] = pods.troubled.map { pod in
             let (finding, owner): (Finding, ObjectKey) = (examine(pod), evidence.workload(of: pod))
             return
-                (owner == pod.key ? finding : finding.under(owner, "has a Pod that is not ready"))
+                (owner == pod.key ? finding : finding.under(owner, "has a Pod that is not healthy"))
                 .under(key, summary)
         }.filter { pods.readyCount == 0 || ($0.rank > 1 && $0.cause != .nodeDown) }
         // The clients of a headless Service choose their ports themselves.
@@ -120,7 +120,8 @@ extension Diagnoser {
             2 * wanted.intersection(workload.podLabels.values).count
                 + (workload.key.name == service.name || workloads.count == 1 ? 1 : 0)
         }
-        var fix: String = "give it the labels that \"kubectl get pods --show-labels\" shows"
+        var fix: String =
+            "give it labels from \"kubectl get pods --show-labels -n \(service.namespace)\""
         if let nearest = workloads.max(by: { likeness($0) < likeness($1) }), likeness(nearest) > 0 {
             let labels: String = nearest.podLabels.map { "\($0)=\($1)" }.sorted().joined(
                 separator: ",")

@@ -98,10 +98,8 @@ extension Diagnoser {
 
     /// No container has anything to tell.
     private func examine(waiting pod: Pod, _ events: [Event]) -> Finding {
-        let hasBegun: Bool = pod.reports.contains { $0.runningSince != nil }
-        if !hasBegun, let event = events.first(where: { Self.setUpFailures.contains($0.reason) }),
-            !events.contains(where: { $0.reason == "Pulling" && $0.time >= event.time })
-        {
+        let isSetUp: Bool = pod.condition("PodReadyToStartContainers")?.isTrue == true
+        if !isSetUp, let event = events.first(where: { Self.setUpFailures.contains($0.reason) }) {
             let message: String = "cannot start: \(event.message)"
             return event.reason == "FailedMount" && event.message.namesSomethingMissing
                 ? Finding(.notFound, pod.key, message, fix: "create it, or correct the name")
@@ -224,7 +222,8 @@ extension Diagnoser {
         }
         if end.exitCode == 137 || end.isOfNode {
             return Finding(
-                .unknown, pod.key, "\(subject) was killed from outside\(count)",
+                .unknown, pod.key,
+                "\(subject) was killed, or exited with code \(end.exitCode)\(count)",
                 fix: "look for a lack of memory in the node's dmesg, and read \(logs)")
         }
         return Finding(

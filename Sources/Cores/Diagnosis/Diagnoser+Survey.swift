@@ -35,6 +35,10 @@ extension Diagnoser {
                 ObjectKey(.cronJobs, namespace: job.key.namespace, name: owner?.name ?? "")
             suspects[isScheduled ? cronJob : job.key] = false
         }
+        try? evidence.forEach(.cronJobs, in: namespace) { json in
+            let cronJob: Workload = Workload(.cronJobs, json)
+            if cronJob.unsuccessfulRun != nil { suspects[cronJob.key] = false }
+        }
         for resource in [Resource.deployments, .statefulSets, .daemonSets] {
             try? evidence.forEach(resource, in: namespace) { json in
                 let workload: Workload = Workload(resource, json)

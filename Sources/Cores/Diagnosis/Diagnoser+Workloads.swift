@@ -10,7 +10,7 @@ struct PodCensus: Sendable {
     var readyCount: Int = 0
     /// A sound Pod of each workload.
     var samples: [Pod] = []
-    /// The newest of those that should run and do not, of those being deleted, and of the failed.
+    /// Some of those that should run and do not, are being deleted, or have failed; newest first.
     var troubled: [Pod] = []
     var leaving: [Pod] = []
     var failed: [Pod] = []
@@ -28,11 +28,15 @@ struct PodCensus: Sendable {
         samples.append(pod)
     }
 
+    /// The newest show a rollout's trouble, and the oldest have had the time to show any.
     private static func keep(_ pod: Pod, in pods: inout [Pod]) {
-        let time: WallTime = pod.createdAt
-        if pods.count == keptMax, let last = pods.last, time <= last.createdAt { return }
+        let (time, middle): (WallTime, Int) = (pod.createdAt, keptMax / 2)
+        if pods.count == keptMax, time <= pods[middle - 1].createdAt, time >= pods[middle].createdAt
+        {
+            return
+        }
         pods.insert(pod, at: pods.firstIndex { $0.createdAt < time } ?? pods.count)
-        if pods.count > keptMax { pods.removeLast() }
+        if pods.count > keptMax { pods.remove(at: middle) }
     }
 }
 
@@ -73,7 +77,7 @@ extension Diagnoser {
                     fix: "run \(key.command("scale --replicas 1"))")
         }
         let pods: PodCensus = try census(of: workload)
-        let summary: String = "\(min(pods.readyCount, wanted)) of \(wanted.counted("Pod")) ready"
+        let summary: String = "\(min(pods.readyCount, wanted)) of \(wanted.counted("Pod")) healthy"
         // A lost node's Pods stay for a while beside their replacements. A DaemonSet has none.
         let isReplaced: Bool = pods.readyCount >= wanted && key.resource != .daemonSets
         let trouble: Finding? = pods.troubled.map { examine($0) }
@@ -124,8 +128,11 @@ extension Diagnoser {
             let message: String = "has failed: \(failure.message)"
             if let last, failure.reason != "DeadlineExceeded" { return last.under(key, message) }
             // Its Pods are gone, and how they ended is not known.
-            return Finding(.unknown, key, message, fix: "read \"podmesh logs \(key.arguments)\"")
-                .with(Finding.Witness(namespace: key.namespace, workload: key.workloadName))
+            let more: String = failure.reason == "DeadlineExceeded" ? ", or raise its deadline" : ""
+            return Finding(
+                .unknown, key, message, fix: "read \"podmesh logs \(key.arguments)\"\(more)"
+            )
+            .with(Finding.Witness(namespace: key.namespace, workload: key.workloadName))
         }
         if job.isPaused { return Self.suspension(of: key) }
         let trouble: Finding? = pods.troubled.map { examine($0) }.clearest
@@ -151,10 +158,20 @@ extension Diagnoser {
         for job in try evidence.jobs(of: cronJob).prefix(4) {
             let finding: Finding = try examine(job: job)
             let isOver: Bool = job.condition("Complete") != nil || job.condition("Failed") != nil
-            if isOver || finding.rank > 1 { return finding.under(key, "its last run") }
+            if finding.rank > 1 || (isOver && cronJob.unsuccessfulRun == nil) {
+                return finding.under(key, "its last run")
+            }
+            if isOver { break }
             running = running ?? finding
         }
-        return running?.under(key, "its first run") ?? Finding(healthy: key, "has no run on record")
+        // A TTL or the history limit has removed the Job.
+        if let time = cronJob.unsuccessfulRun {
+            return Finding(
+                .unknown, key, "its run of \(time.rfc3339) has not succeeded, and that Job is gone",
+                fix: "read \"podmesh logs \(key.arguments)\""
+            ).with(Finding.Witness(namespace: key.namespace, workload: key.workloadName))
+        }
+        return running?.under(key, "its current run") ?? Finding(healthy: key, "no run has failed")
     }
 
     private static func suspension(of key: ObjectKey) -> Finding {

@@ -1,6 +1,8 @@
 import Base
 import JSON
 package import Objects
+import Store
+import StoreViews
 
 /// Follows an Ingress, Service, workload, Pod, PVC or Node down to the cause of its trouble. It
 /// trusts the objects' current status, and takes Events only to explain that.
@@ -86,17 +88,18 @@ package struct Diagnoser: Sendable {
 
     /// What keeps Pods from using it.
     func obstacle(in claim: Claim) -> Finding? {
+        let volume: ObjectKey = ObjectKey(.persistentVolumes, name: claim.volumeName)
         switch claim.phase {
         case "Bound":
-            return claim.homeNode.flatMap(outage(ofNode:))?
-                .under(claim.key, "has its data on one node")
+            // A user who may not read volumes finds that node in the PVC's annotations too.
+            return evidence.snapshot[volume]?.parseObject().flatMap(LocalProvisioner.node)
+                .flatMap(outage(ofNode:))?.under(claim.key, "has its data on one node")
         case "Lost":
             return Finding(
                 .notFound, claim.key, "has lost its volume \(claim.volumeName)",
                 fix: "restore it from a backup, or delete the PVC")
         default: break
         }
-        let volume: ObjectKey = ObjectKey(.persistentVolumes, name: claim.volumeName)
         if !volume.name.isEmpty, evidence.lacks(volume) {
             return Self.missing(volume).under(claim.key, "is pending")
         }

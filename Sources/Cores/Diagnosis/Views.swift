@@ -35,6 +35,13 @@ struct Workload {
                 ?? 0)
     }
 
+    /// When a CronJob has last started a Job, if that is over and is not known to have succeeded.
+    var unsuccessfulRun: WallTime? {
+        guard status["active"]?.array?.isEmpty ?? true, let last = status["lastScheduleTime"].time
+        else { return nil }
+        return status["lastSuccessfulTime"].time.map { $0 >= last } == true ? nil : last
+    }
+
     /// Nil unless it is true.
     func condition(_ type: String) -> Condition? {
         (status["conditions"]?.array ?? []).map(Condition.init).first {
@@ -140,13 +147,6 @@ struct Claim: KubernetesObject {
 
     var phase: String { json["status"]?["phase"]?.string ?? "" }
     var volumeName: String { json["spec"]?["volumeName"]?.string ?? "" }
-
-    /// Where its data is, if the built-in provisioner has made its volume.
-    var homeNode: String? {
-        let annotations: [String: String] = metadata.annotations
-        return annotations["volume.kubernetes.io/storage-provisioner"] == LocalProvisioner.name
-            ? annotations["volume.kubernetes.io/selected-node"] : nil
-    }
 }
 
 /// A view of `networking.k8s.io/v1.NetworkPolicy`.

@@ -18,8 +18,17 @@ package struct Receivers: Sendable {
         (self.configuration, api) = (configuration, StorageAPI(configuration))
     }
 
+    /// From this server's own state, which it also serves without a quorum.
+    private func read(_ key: ObjectKey) async throws -> JSON? {
+        let path: String =
+            "/api/v1/namespaces/\(key.namespace)/\(key.resource.plural)"
+            + "?resourceVersion=0&fieldSelector=metadata.name%3D\(key.name)"
+        return try await JSON(
+            parsing: AdministrationClient(configuration: configuration).get(path))["items"]?[0]
+    }
+
     private func all() async throws -> [String: Receiver] {
-        Receiver.all(in: try await api.get(Receiver.secret))
+        Receiver.all(in: try await read(Receiver.secret))
     }
 
     private func receiver(named name: String) async throws -> Receiver {
@@ -91,7 +100,7 @@ package struct Receivers: Sendable {
     }
 
     package func list(as form: OutputForm) async throws -> String {
-        let ledger: AlertLedger = AlertLedger(try await api.get(AlertLedger.key))
+        let ledger: AlertLedger = AlertLedger(try await read(AlertLedger.key))
         var entries: [JSON] = []
         var table: TextTable = TextTable(["NAME", "FORMAT", "HOST", "TIMING", "WAITING", "STATUS"])
         for (name, receiver) in try await all().sorted(by: { $0.key < $1.key }) {

@@ -114,6 +114,8 @@ struct LogsCommand: AsyncParsableCommand {
             remark("warning: \($0)\n")
         }
         guard isComplete else { throw ExitCode.failure }
-        if count == 0, let absence = await inquiry.absence() { throw CleanExit.failure(absence) }
+        guard count == 0 else { return }
+        if let absence = await inquiry.absence() { throw CleanExit.failure(absence) }
+        remark("No line matches.\n")
     }
 }

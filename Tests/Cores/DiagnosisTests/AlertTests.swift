@@ -57,6 +57,27 @@ struct AlertRulesTests {
         #expect(ledger.recentOutages(at: scene.now + .minutes(8 * 24 * 60)).isEmpty)
     }
 
+    @Test mutating func `storage has an alert unless a node's explains it`() {
+        let member: JSON = ["name": "a", "address": "10.0.0.1", "uuid": "u", "osd": 0, "bytes": 1]
+        var data: JSON = ["member.a": .string(Base64.encode(member.bytes))]
+        for key in ["fsid", "monitorKey", "adminKey", "founder"] { data[key] = "YQ==" }
+        scene.put(.secrets, "podmesh-storage", ["data": data], in: "kube-system")
+        let steps: [(ready: JSON, health: JSON)] = [
+            ("True", "healthy"), ("Unknown", "degraded"), ("Unknown", "unavailable"),
+            ("True", "degraded"), ("True", "healthy"),
+        ]
+        let found = steps.map { ready, health in
+            let report: JSON = ["health": health]
+            scene.put(node: "a", ready: ready)
+            scene.put(
+                .configMaps, "podmesh-storage", ["data": ["report": .string(report.text)]],
+                in: "kube-system")
+            return look(after: 1)
+        }
+        let (node, storage) = ("NodeDown node/a", "StorageDegraded storage")
+        #expect(found == [[], [node], [node, storage], [storage], []])
+    }
+
     @Test func `only the first live server tells of a lost quorum`() {
         var view = scene.view
         view.hasLeader = false

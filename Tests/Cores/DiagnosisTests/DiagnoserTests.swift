@@ -28,6 +28,37 @@ struct DiagnoserTests {
         #expect(scene.examine(web).isHealthy)
     }
 
+    @Test mutating func `many new Pods do not hide the cause that an old one shows`() {
+        let service = scene.put(.services, "web", ["spec": ["selector": ["app": "web"]]])
+        let condition: JSON = ["type": "PodScheduled", "status": "False"]
+        for age in Int64(0)..<30 {
+            let metadata: JSON = ["labels": ["app": "web"], "creationTimestamp": scene.time(age)]
+            scene.put(
+                .pods, "p\(age)",
+                ["metadata": metadata, "status": ["conditions": age == 29 ? [condition] : []]])
+        }
+        #expect(scene.examine(service).cause == .unschedulable)
+    }
+
+    @Test mutating func `a CronJob's failure outlives its Job`() {
+        let causes = [Int64(90), 50].map { age in
+            let status: JSON = [
+                "lastScheduleTime": scene.time(60), "lastSuccessfulTime": scene.time(age),
+            ]
+            scene.put(.cronJobs, "nightly", ["status": status])
+            var diagnoser = Diagnoser(scene.evidence)
+            return diagnoser.survey("", limit: 5).all.map(\.finding.cause)
+        }
+        #expect(causes == [[.unknown], []])
+    }
+
+    @Test mutating func `a pull does not hide a missing volume`() {
+        let pod = scene.put(.pods, "p", ["spec": ["nodeName": "a"]])
+        scene.put(event: "FailedMount", "configmap \"x\" not found", about: "uid-p")
+        scene.put(event: "Pulling", "", about: "uid-p")
+        #expect(scene.examine(pod).cause == .notFound)
+    }
+
     @Test mutating func `a dead node is the cause until its Pod has been replaced`() {
         scene.put(node: "b", ready: "Unknown")
         scene.put(pod: "p", runningFor: nil, on: "b")

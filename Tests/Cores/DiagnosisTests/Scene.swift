@@ -14,7 +14,7 @@ struct Scene {
 
     var view: DaemonView {
         var view = DaemonView(store.snapshot)
-        (view.isCurrent, view.hasLeader) = (true, true)
+        (view.isCurrent, view.hasLeader, view.alive) = (true, true, ["a"])
         return view
     }
 
@@ -23,8 +23,10 @@ struct Scene {
     func time(_ secondsAgo: Int64) -> JSON { .string((now + .seconds(-secondsAgo)).rfc3339) }
 
     @discardableResult
-    mutating func put(_ resource: Resource, _ name: String, _ object: JSON) -> ObjectKey {
-        let key = ObjectKey(resource, namespace: resource.isNamespaced ? "ns" : "", name: name)
+    mutating func put(
+        _ resource: Resource, _ name: String, _ object: JSON, in namespace: String = "ns"
+    ) -> ObjectKey {
+        let key = ObjectKey(resource, namespace: resource.isNamespaced ? namespace : "", name: name)
         var json = object
         json[path: ["metadata", "name"]] = .string(name)
         json[path: ["metadata", "namespace"]] = .string(key.namespace)

@@ -120,6 +120,26 @@ struct KeptLogsTests {
         #expect(found == Array(2...7))
     }
 
+    @Test(arguments: [false, true])
+    func `a line that a rotation has torn is whole`(follows: Bool) throws {
+        let path = try write([1], to: "a")
+        try File(opening: path, O_WRONLY | O_APPEND)
+            .write(Array("\((start + .seconds(2)).rfc3339Nano) stdout P 7\n".utf8))
+        _ = try LogFiles(path).setAside(at: .now)
+        try write([3, 4], to: "a")
+        for _ in 1...2 {
+            var pulses = 0
+            let found = try search {
+                $0.follows = follows
+            } meanwhile: { _, isCaughtUp in
+                if isCaughtUp { pulses += 1 }
+                if pulses > 12 { throw Enough() }
+            }
+            #expect(found == [1, 73, 4])
+            try remove("a")
+        }
+    }
+
     @Test func `what a power cut leaves hides no other line`() throws {
         let path = try write([1], to: "a")
         try File(opening: path, O_WRONLY | O_APPEND).write([UInt8](repeating: 0, count: 100_000))

@@ -17,6 +17,8 @@ const ISOLATION_LEAD_MS = 10_000;
 const SUCCESSION_MS = 30_000;
 /** How long a step waits for the outage that explains it. */
 const ORPHAN_MS = 60_000;
+/** How long after a node's return its new boot is recorded. */
+const BOOT_MS = 30_000;
 
 /**
  * @typedef {{ms: number, isExact: boolean}} Time one that is not exact has whole seconds
@@ -34,6 +36,7 @@ const ORPHAN_MS = 60_000;
  * @property {Time} failed
  * @property {Time} [returned]
  * @property {boolean} isOngoing
+ * @property {boolean} [isUnseen] only a new boot tells of it, so its beginning is not known
  * @property {Step[]} steps
  */
 
@@ -223,18 +226,27 @@ export class OutageLog {
     return this.#steps.get(uid);
   }
 
+  #recorded() {
+    return (this.#cluster.health.value?.outages ?? []).map(({ node, from, until }) => {
+      const failed = { ms: timeOf(from), isExact: true };
+      const returned = until && { ms: timeOf(until), isExact: true };
+      const isUnseen = failed.ms === returned?.ms;
+      return { node, failed, returned, until: returned?.ms ?? Infinity, isUnseen, steps: [] };
+    });
+  }
+
   /** What the API tells: the conditions that were seen, and the leader's record of the week. */
   #apiIntervals() {
     const seen = intervalsOf(this.#conditions, Infinity);
-    const recorded = (this.#cluster.health.value?.outages ?? []).flatMap(({ node, from, until }) => {
-      const failed = { ms: timeOf(from), isExact: true };
-      const returned = until && { ms: timeOf(until), isExact: true };
-      // The record is read less often, so it may still be open when the page has seen the return.
-      const isSeen = seen.some(
-        (one) => one.node === node && one.failed.ms < failed.ms + SLACK_MS && one.until > failed.ms,
-      );
-      return isSeen ? [] : { node, failed, returned, until: returned?.ms ?? Infinity };
-    });
+    // The record is read less often, so it may still be open when the page has seen the return.
+    const recorded = this.#recorded().filter(
+      ({ node, failed, isUnseen }) =>
+        !isUnseen &&
+        !seen.some(
+          (one) =>
+            one.node === node && one.failed.ms < failed.ms + SLACK_MS && one.until > failed.ms,
+        ),
+    );
     return [...seen, ...recorded];
   }
 
@@ -254,8 +266,13 @@ export class OutageLog {
   /** @returns {Outage[]} the newest first */
   outages() {
     const ofAPI = this.#apiIntervals();
-    const outages = merge([...ofAPI, ...this.#gossipIntervals(ofAPI)])
-      .reverse()
+    const seen = merge([...ofAPI, ...this.#gossipIntervals(ofAPI)]);
+    const boots = this.#recorded().filter(
+      ({ node, until, isUnseen }) =>
+        isUnseen && !seen.some((one) => one.node === node && Math.abs(one.until - until) < BOOT_MS),
+    );
+    const outages = [...seen, ...boots]
+      .sort((a, b) => b.failed.ms - a.failed.ms)
       .filter((outage, index) => outage.isOngoing || index < OUTAGES_MAX);
     const steps = [...this.#steps.values()];
     const replaced = new Set(steps.filter((s) => s.kind === "replacement").map((s) => s.pod));

@@ -10,6 +10,11 @@ export const timeOf = ({ seconds, nanoseconds }) => seconds * 1000 + Math.floor(
 export function problemsOf(cluster) {
   const { alerts = [], workloads = [], deliveryFailures = {} } = cluster.health.value ?? {};
   const fix = (text) => tag("p.muted", `Fix: ${text}`);
+  // Without a leader to note its beginning, an alert is new each time.
+  const age = ({ since }) => {
+    const milliseconds = cluster.now - timeOf(since);
+    return milliseconds > 10_000 && `, for ${duration(milliseconds)}`;
+  };
   const ailing = workloads.map(({ namespace, object, isDown, finding }) => ({
     shown: isDown ? state("bad", "✕", finding.cause) : state("warning", "!", finding.cause),
     object: `${namespace}/${object}`,
@@ -25,13 +30,13 @@ export function problemsOf(cluster) {
       shown: state("warning", "!", alert.kind),
       object: alert.object,
       body: [
-        tag("p", `${alert.message}, for ${duration(cluster.now - timeOf(alert.since))}.`),
+        tag("p", alert.message, age(alert), "."),
         fix(alert.fix),
       ],
     }));
   const undelivered = Object.entries(deliveryFailures).map(([name, reason]) => ({
     shown: state("warning", "!", "Not notified"),
-    object: name,
+    object: `receiver/${name}`,
     body: [tag("p", reason), fix(`run "podmesh notify test ${name}"`)],
   }));
   return [...firing, ...undelivered, ...ailing];

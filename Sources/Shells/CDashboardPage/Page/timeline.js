@@ -17,7 +17,7 @@ function offset({ ms, isExact }, start) {
 }
 
 /** Each step as its name, the times at which it happened, and a note. */
-function rows({ suspected, failed, returned, steps }) {
+function rows({ suspected, failed, returned, steps, isUnseen }) {
   const of = (kind) => steps.filter((step) => step.kind === kind);
   const row = (name, kind, noun) => [
     name,
@@ -28,7 +28,7 @@ function rows({ suspected, failed, returned, steps }) {
   const ready = replacements.filter((step) => step.wasReady);
   return [
     ["Suspected", [suspected]],
-    ["Failed", [failed]],
+    ["Failed", [!isUnseen && failed]],
     row("Endpoints removed", "endpoints", "endpoint"),
     [
       "Replacements Ready",
@@ -64,7 +64,8 @@ function step([name, times, note, hasBegun], start, mayFollow) {
   );
 }
 
-function outcome({ node, returned, isOngoing }, start, cluster, overview) {
+function outcome({ node, returned, isOngoing, isUnseen }, start, cluster, overview) {
+  if (isUnseen) return state("good", "✓", "Back, absence not seen");
   if (returned) return state("good", "✓", `Back after ${duration(returned.ms - start.ms)}`);
   if (!overview.has(node)) return state("idle", "–", "Removed");
   if (!isOngoing) return state("idle", "–", "Over");

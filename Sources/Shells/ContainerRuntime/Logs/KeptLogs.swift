@@ -10,10 +10,10 @@ package import PodLogs
 /// Keeps the logs that the kubelet removes, as far as ``LogRetention`` allows. Everything here
 /// blocks.
 ///
-///     ROOT/NAMESPACE_POD_UID/pod.json                       the Pod's ``LogRecord``
+///     ROOT/NAMESPACE_POD_UID/pod.json    the Pod's ``LogRecord``
 ///     ROOT/NAMESPACE_POD_UID/CONTAINER/ATTEMPT.log[.TIME]
 ///     ROOT/.kept/NAMESPACE_POD_UID/pod.json
-///     ROOT/.kept/NAMESPACE_POD_UID/CONTAINER.SECONDS.INODE  kept at that time
+///     ROOT/.kept/NAMESPACE_POD_UID/CONTAINER.KEPT_AT.ATTEMPT.log[.TIME].INODE
 ///
 /// Files are only renamed, so a power cut leaves each in one of the two places.
 package final class KeptLogs: Sendable {
@@ -93,10 +93,11 @@ package final class KeptLogs: Sendable {
                 var status: stat = stat()
                 guard lstat(path, &status) == 0, status.st_size > 0,
                     (try? PodFiles.makeDirectories(target, mode: 0o700)) != nil,
-                    let container = PodFiles.parent(of: path).splitBytes(separator: "/").last
+                    case let names = Array(path.splitBytes(separator: "/").suffix(2))
                 else { continue }
                 link("\(source)/\(Self.recordName)", "\(target)/\(Self.recordName)")
-                let kept: String = "\(target)/\(container).\(WallTime.now.seconds).\(status.st_ino)"
+                let kept: String =
+                    "\(target)/\(names[0]).\(WallTime.now.seconds).\(names[1]).\(status.st_ino)"
                 guard rename(path, kept) == 0 else { continue }
                 state.total? += LogRetention.cost(ofBytes: Int64(status.st_size))
             }

@@ -5,16 +5,31 @@ import PodLogs
 
 /// Finds the files that a search has to read, among the logs of running Pods and the kept ones.
 struct LogCatalog {
+    struct Place {
+        let path: String
+        let inode: ino_t
+        var size: Int
+    }
+
     struct Entry {
         let directory: String
         let pod: String
         let container: String
-        let path: String
-        let inode: ino_t
-        var size: Int
+        /// Such as `0.log.20270109-155911`, also when it has been kept since.
+        let name: String
+        var place: Place
         let modifiedAt: LogTime
         /// No earlier line may be shown.
         let start: LogTime
+        /// The file that a rotation has ended for this one, maybe within a line.
+        var predecessor: Place?
+        var hasSuccessor: Bool = false
+
+        var isRotated: Bool { !name.hasByteSuffix(".log") }
+        /// The files of one run of a container sort in the order of their writing.
+        fileprivate var order: (String, Substring, String) {
+            (container, name.prefix(beforeByte: "."), isRotated ? name : "~")
+        }
     }
 
     private let logs: KeptLogs
@@ -77,13 +92,20 @@ struct LogCatalog {
             for _ in 0..<10 {
                 let files: [String] = try FileTree.entries(of: path)
                 let found: [Entry] = files.compactMap { file in
-                    let container: String = container ?? String(file.prefix(beforeByte: "."))
+                    let parts: [Substring] = file.splitBytes(separator: ".")
+                    let original: String =
+                        container == nil
+                        ? parts.dropFirst(2).dropLast().joined(separator: ".") : file
+                    let container: String = container ?? String(parts.first ?? "")
                     guard file != KeptLogs.recordName, query.container ?? container == container,
                         let status = Self.status(of: "\(path)/\(file)")
                     else { return nil }
                     return Entry(
                         directory: directory, pod: name.pod, container: container,
-                        path: "\(path)/\(file)", inode: status.st_ino, size: Int(status.st_size),
+                        name: original,
+                        place: Place(
+                            path: "\(path)/\(file)", inode: status.st_ino, size: Int(status.st_size)
+                        ),
                         modifiedAt: Self.modification(status), start: start)
                 }
                 if try container == nil || FileTree.entries(of: path) == files { return found }
@@ -94,20 +116,30 @@ struct LogCatalog {
         let running: [Entry] = try FileTree.entries(of: own).filter { $0 != KeptLogs.recordName }
             .flatMap { try entries(below: "\(own)/\($0)", container: $0) }
         var seen: Set<ino_t> = []
-        return try (running + entries(below: "\(logs.directory)/\(directory)", container: nil))
-            .filter { $0.size > 0 && seen.insert($0.inode).inserted }
+        var all: [Entry] = try
+            (running + entries(below: "\(logs.directory)/\(directory)", container: nil))
+            .filter { $0.place.size > 0 && seen.insert($0.place.inode).inserted }.sorted {
+                $0.order < $1.order
+            }
+        for index in all.indices.dropLast() where all[index].isRotated {
+            let (own, next) = (all[index].order, all[index + 1].order)
+            guard (own.0, own.1) == (next.0, next.1) else { continue }
+            all[index].hasSuccessor = true
+            all[index + 1].predecessor = all[index].place
+        }
+        return all
     }
 
+    func open(_ entry: Entry) throws -> LogFile? { try open(entry.place, in: entry.directory) }
+
     /// Follows a file that has been rotated or kept since it was listed. Nil if it is gone.
-    func open(_ entry: Entry) throws -> LogFile? {
-        if let file = try? LogFile(path: entry.path), file.inode == entry.inode { return file }
-        let moved: Entry? = try entries(in: entry.directory, start: 0).first {
-            $0.inode == entry.inode
-        }
-        guard let moved else { return nil }
+    func open(_ place: Place, in directory: String) throws -> LogFile? {
+        if let file = try? LogFile(path: place.path), file.inode == place.inode { return file }
+        let places: [Place] = try entries(in: directory, start: 0).map(\.place)
+        guard let moved = places.first(where: { $0.inode == place.inode }) else { return nil }
         do {
             let file: LogFile = try LogFile(path: moved.path)
-            return file.inode == entry.inode ? file : nil
+            return file.inode == place.inode ? file : nil
         } catch  where Self.status(of: moved.path) == nil {
             return nil
         }

@@ -18,6 +18,8 @@ package struct LogSearch {
     }
 
     private static let lineBytesMax: Int = 16 << 20
+    /// More than the longest line.
+    private static let overlapBytes: Int = 320 << 10
     private static let pollMicroseconds: UInt32 = 100_000
     /// A file's time of change is coarser than those of its lines, which are not quite in order.
     private static let slack: LogTime = 2_000_000_000
@@ -66,9 +68,13 @@ package struct LogSearch {
         let entries: [LogCatalog.Entry] = try catalog.list { [send] in try send([]) }
         for entry in entries {
             try send([])
-            var known: Cursor? = cursors[entry.inode]
-            if known?.entry.directory == entry.directory, known?.entry.size == entry.size {
-                cursors[entry.inode]?.scanner.flush(&filter, into: &output)
+            var known: Cursor? = cursors[entry.place.inode]
+            if known?.entry.directory == entry.directory,
+                known?.entry.place.size == entry.place.size
+            {
+                if !entry.isRotated {
+                    cursors[entry.place.inode]?.scanner.flush(&filter, into: &output)
+                }
                 continue
             }
             guard let head = try catalog.open(entry)?.read(at: 0, countMax: 64) else { continue }
@@ -90,11 +96,11 @@ package struct LogSearch {
         var latest: [LogTime] = []
         for var cursor in files.sorted(by: { $0.entry.modifiedAt > $1.entry.modifiedAt }) {
             try skipOldLines(&cursor)
-            guard cursor.offset < cursor.entry.size, let file = try catalog.open(cursor.entry)
+            guard cursor.offset < cursor.entry.place.size, let file = try catalog.open(cursor.entry)
             else { continue }
-            while cursor.offset < cursor.entry.size {
+            while cursor.offset < cursor.entry.place.size {
                 latest += LogScanner.times(of: try scan(&cursor, file, isLast: true))
-                guard latest.count >= 2 * count || cursor.offset >= cursor.entry.size else {
+                guard latest.count >= 2 * count || cursor.offset >= cursor.entry.place.size else {
                     continue
                 }
                 latest = latest.sorted().suffix(count)
@@ -107,7 +113,7 @@ package struct LogSearch {
     /// Bisects the file, down to a piece that is not worth it.
     private func skipOldLines(_ cursor: inout Cursor) throws {
         guard filter.from > Self.slack else { return }
-        let (limit, size): (LogTime, Int) = (filter.from - Self.slack, cursor.entry.size)
+        let (limit, size): (LogTime, Int) = (filter.from - Self.slack, cursor.entry.place.size)
         guard cursor.entry.modifiedAt >= limit else {
             cursor.offset = size
             return
@@ -143,9 +149,11 @@ package struct LogSearch {
                 }
                 queues[index].append(
                     try scan(&open[index].cursor, open[index].file, isLast: isLast))
-                queues[index].isOpen = open[index].cursor.offset < open[index].cursor.entry.size
+                queues[index].isOpen =
+                    open[index].cursor.offset < open[index].cursor.entry.place.size
             } else if let cursor = waiting.popLast() {
-                guard cursor.offset < cursor.entry.size, let file = try catalog.open(cursor.entry)
+                guard cursor.offset < cursor.entry.place.size,
+                    let file = try catalog.open(cursor.entry)
                 else {
                     note(cursor)
                     continue
@@ -157,7 +165,22 @@ package struct LogSearch {
     }
 
     private mutating func note(_ cursor: Cursor) {
-        if query.follows { cursors[cursor.entry.inode] = cursor }
+        if query.follows { cursors[cursor.entry.place.inode] = cursor }
+    }
+
+    /// Begins a file with the lines that its predecessor has left unfinished.
+    private func takeOverLines(_ cursor: inout Cursor) throws {
+        guard let place = cursor.entry.predecessor,
+            let file = try catalog.open(place, in: cursor.entry.directory)
+        else { return }
+        // The runtime writes the old file's last lines just after it has begun the new one.
+        if cursor.firstTime + Self.slack > WallTime.now.logTime {
+            usleep(Self.pollMicroseconds / 2)
+        }
+        let end: [UInt8] = try file.read(
+            at: max(0, place.size - Self.overlapBytes), countMax: 2 * Self.overlapBytes)
+        var (nothing, output): (LogFilter, [UInt8]) = (LogFilter(matcher: nil, from: .max), [])
+        _ = cursor.scanner.scan(end, &nothing, into: &output)
     }
 
     /// Reads the next piece. A line that is being written is read to its end, so the offset may
@@ -166,6 +189,7 @@ package struct LogSearch {
         -> [UInt8]
     {
         try send([])
+        if cursor.offset == 0 { try takeOverLines(&cursor) }
         let ticket: Int = Self.tickets.withLockedValue { count in
             count += 1
             return count - 1
@@ -182,11 +206,13 @@ package struct LogSearch {
             }
             cursor.offset += taken > 0 || bytes.count < count ? taken : count
             // The rest is still being written, or a power cut has left it.
-            if taken == 0, bytes.count < count { cursor.entry.size = cursor.offset }
+            if taken == 0, bytes.count < count { cursor.entry.place.size = cursor.offset }
             break
         }
-        let isOver: Bool = isLast || cursor.entry.modifiedAt + Self.slack < WallTime.now.logTime
-        if isOver, cursor.offset >= cursor.entry.size {
+        let isQuiet: Bool = cursor.entry.modifiedAt + Self.slack < WallTime.now.logTime
+        let isOver: Bool =
+            !cursor.entry.hasSuccessor && (isLast || (isQuiet && !cursor.entry.isRotated))
+        if isOver, cursor.offset >= cursor.entry.place.size {
             cursor.scanner.flush(&filter, into: &output)
         }
         return output

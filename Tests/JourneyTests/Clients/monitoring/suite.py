@@ -114,6 +114,11 @@ def logs():
     podmesh("logs", "--grep=(", code=1, err="missing closing )")
     podmesh("logs", "--since=yesterday", code=1, err="such as 90s")
 
+    deploy(client, "burst", "seq 400000; sleep 9999", ["machine-1"])
+    wait_for_lines(["400000"], "-n=shop", "deployment/burst", "--tail=1")
+    numbers = [line.split()[-1] for line in podmesh("logs", "-n=shop", "deploy/burst").splitlines()]
+    expect(numbers == [str(number + 1) for number in range(400_000)], "a rotation tore a line")
+
     # Its node loses power, and returns after the Pod has been replaced.
     kubectl("cordon", *SERVERS)
     deploy(client, "db", "echo started; sleep 9999")
@@ -276,10 +281,15 @@ def lost_quorum():
         fired = webhook.wait_for("firing NoQuorum cluster")
         equal(why("node/machine-1")["cause"], "Unknown")
         podmesh("logs", code=1, err="node machine-2 is down")
+        shell("podmesh notify list", says="after 5s")
         script("kill", "machine-1")
         boot(*SERVERS)
         equal(webhook.wait_for("resolved NoQuorum cluster")["id"], fired["id"])
         equal(sum("NoQuorum" in text for text in webhook.told()), 2)
+    with contextlib.closing(Dashboard()) as page, Browser() as browser:
+        browser.get(page.next_url())
+        for node in SERVERS:
+            browser.wait_for(f'#outages [data-outage="{node}"]', "Back")
 
 
 @check
@@ -357,6 +367,34 @@ def full_disk():
         webhook.wait_for(f"firing DiskFilling node/{node}", within=90)
         shell("rm /var/lib/podmesh/ballast; sync /var/lib/podmesh", node)
     kubectl("delete", "namespace", "filling")
+
+
+@check
+def full_pvc():
+    """The volume is on a disk of its own."""
+    volumes = "/var/lib/podmesh/volumes"
+    shell(f"mkdir -p {volumes}; mount -t tmpfs -o size=10m none {volumes}", WORKER)
+    client = namespace("data")
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Mi"}}}
+    main = {"name": "main", "image": "busybox", "command": ["sleep", "9999"]}
+    pod = {
+        "nodeSelector": {"kubernetes.io/hostname": WORKER},
+        "terminationGracePeriodSeconds": 0,
+        "containers": [main | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "db"}}],
+    }
+    for kind, spec in [("PersistentVolumeClaim", claim), ("Pod", pod)]:
+        manifest = {"apiVersion": "v1", "kind": kind, "metadata": {"name": "db"}, "spec": spec}
+        client("create", "--filename=-", stdin=json.dumps(manifest))
+    wait_for_cause("healthy", "-n=data", "pod/db")
+    with receiving() as webhook:
+        client("exec", "db", "--", "dd", "if=/dev/zero", "of=/data/file", "bs=1M", "count=9")
+        expect("90%" in webhook.wait_for("firing DiskFilling data/pvc/db", within=90)["message"])
+        script("kill", WORKER)
+        wait_for_cause("NodeDown", "-n=data", "pvc/db")
+        boot(WORKER)
+        kubectl("delete", "namespace", "data")
+        webhook.wait_for("resolved DiskFilling data/pvc/db")
 
 
 run()
