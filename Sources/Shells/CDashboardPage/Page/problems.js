@@ -29,10 +29,7 @@ export function problemsOf(cluster) {
     .map((alert) => ({
       shown: state("warning", "!", alert.kind),
       object: alert.object,
-      body: [
-        tag("p", alert.message, age(alert), "."),
-        fix(alert.fix),
-      ],
+      body: [tag("p", alert.message, age(alert), "."), fix(alert.fix)],
     }));
   const undelivered = Object.entries(deliveryFailures).map(([name, reason]) => ({
     shown: state("warning", "!", "Not notified"),
