@@ -73,7 +73,9 @@ extension Diagnoser {
         }.filter { pods.readyCount == 0 || ($0.rank > 1 && $0.cause != .nodeDown) }
         // The clients of a headless Service choose their ports themselves.
         for pod in pods.samples where port != nil || !service.isHeadless {
-            findings += ports.compactMap { examine($0, of: service, in: pod) }
+            findings += ports.compactMap {
+                examine($0, of: service, in: pod, isBehindIngress: port != nil)
+            }
         }
         if port == nil, service.lacksAddress {
             let event: Event? = evidence.events(ofUID: service.uid, in: key.namespace)
@@ -134,7 +136,9 @@ extension Diagnoser {
 
     // MARK: Ports
 
-    private mutating func examine(_ port: Service.Port, of service: Service, in pod: Pod)
+    private mutating func examine(
+        _ port: Service.Port, of service: Service, in pod: Pod, isBehindIngress: Bool
+    )
         -> Finding?
     {
         let route: String = "sends port \(port.number) to \(port.target.portText)"
@@ -149,11 +153,16 @@ extension Diagnoser {
         let policies: [NetworkPolicy] =
             ((try? evidence.list(.networkPolicies, in: pod.namespace)) ?? [])
             .map(NetworkPolicy.init).filter { $0.isolates(pod) }
+        // Traefik runs in kube-system, and other controllers in namespaces of their own.
+        let isOutside: Bool = isBehindIngress && pod.namespace != "kube-system"
+        let who: String = isOutside ? "no other namespace" : "nobody"
         if let policy = policies.first,
-            !policies.contains(where: { $0.admits(target, port.transport, of: pod) })
+            !policies.contains(where: {
+                $0.admits(target, port.transport, of: pod, fromOutside: isOutside)
+            })
         {
             return Finding(
-                .unknown, policy.key, "lets nobody reach port \(target) of \(pod.key.title)",
+                .unknown, policy.key, "lets \(who) reach port \(target) of \(pod.key.title)",
                 fix: "add an ingress rule for that port"
             ).under(service.key, route)
         }

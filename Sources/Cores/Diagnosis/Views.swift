@@ -161,9 +161,14 @@ struct NetworkPolicy: KubernetesObject {
             && LabelSelector(json["spec"]?["podSelector"] ?? [:]).matches(pod.metadata.labels)
     }
 
-    /// Whether it lets anybody reach that port.
-    func admits(_ number: Int64, _ transport: String, of pod: Pod) -> Bool {
+    /// Whether it lets anybody reach that port, or anybody outside of its namespace.
+    func admits(_ number: Int64, _ transport: String, of pod: Pod, fromOutside: Bool) -> Bool {
         (json["spec"]?["ingress"]?.array ?? []).contains { rule in
+            let peers: [JSON] = rule["from"]?.array ?? []
+            let isOpen: Bool =
+                peers.isEmpty
+                || peers.contains { $0["namespaceSelector"] != nil || $0["ipBlock"] != nil }
+            guard isOpen || !fromOutside else { return false }
             let ports: [JSON] = rule["ports"]?.array ?? []
             return ports.isEmpty
                 || ports.contains { entry in

@@ -39,8 +39,10 @@ extension DaemonShell: MonitorHost.Daemon {
         ]
         func percent(of disk: MachineStatistics.FileSystem) -> Int {
             let spare: Int64 = freeable.filter { $0.0.isLike(disk) }.reduce(0) { $0 + $1.1 }
-            return Int(
-                Double(max(0, disk.usedBytes - spare)) * 100 / Double(max(1, disk.capacityBytes)))
+            // A CSI driver may report any numbers.
+            let share: Double =
+                (Double(disk.usedBytes) - Double(spare)) * 100 / Double(max(1, disk.capacityBytes))
+            return Int(min(max(share, 0), 100))
         }
         var claims: [String: Int] = [:]
         for (key, disk) in statistics.claims where !disk.isLike(node) && disk.capacityBytes > 0 {

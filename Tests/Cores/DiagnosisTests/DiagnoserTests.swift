@@ -59,6 +59,23 @@ struct DiagnoserTests {
         #expect(scene.examine(pod).cause == .notFound)
     }
 
+    @Test mutating func `an Ingress is not healthy behind a policy for one namespace`() {
+        scene.put(pod: "p")
+        let service = scene.put(
+            .services, "web", ["spec": ["selector": ["app": "web"], "ports": [["port": 80]]]])
+        let backend: JSON = ["service": ["name": "web", "port": ["number": 80]]]
+        let status: JSON = ["loadBalancer": ["ingress": [["ip": "10.0.0.1"]]]]
+        let ingress = scene.put(
+            .ingresses, "web", ["spec": ["defaultBackend": backend], "status": status])
+        let causes = ["podSelector", "namespaceSelector"].map { peer in
+            let rule: JSON = ["from": [[peer: [:]]]]
+            scene.put(
+                .networkPolicies, "own", ["spec": ["policyTypes": ["Ingress"], "ingress": [rule]]])
+            return [scene.examine(service).cause, scene.examine(ingress).cause]
+        }
+        #expect(causes == [[nil, .unknown], [nil, nil]])
+    }
+
     @Test mutating func `a dead node is the cause until its Pod has been replaced`() {
         scene.put(node: "b", ready: "Unknown")
         scene.put(pod: "p", runningFor: nil, on: "b")
