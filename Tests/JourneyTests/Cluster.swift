@@ -106,6 +106,12 @@ struct Cluster: Sendable {
     static let monitored = Cluster(
         of: 4, in: "monitored", networks: ["172.30.133"], option: "--installed", servers: 3,
         hasLoopDisks: true)
+    /// The same for upgrades and reboots.
+    static let patched = Cluster(
+        of: 4, in: "patched", networks: ["172.30.134"], option: "--installed", servers: 3,
+        hasLoopDisks: true)
+    static let patchedAlone = Cluster(
+        of: 3, in: "patched-alone", networks: ["172.30.135"], option: "--installed", servers: 1)
     /// One node with such a disk, and the CSI test driver.
     static let unsyncedStorage = Cluster(
         of: 1, in: "unsynced-csi", networks: ["172.30.131"], hasLoopDisks: true)

@@ -19,8 +19,9 @@ actor Lanes {
     ]
     /// These saturate the CPUs or bound a latency, so they run last, and alone.
     private static let alone = [
-        "Connections", "Dashboard", "Disaster", "ForkBomb", "Mesh", "ReplicatedVolumes", "Rollouts",
-        "SharedVolumes", "Soak", "SoakOfStorage", "StorageMaintenance", "StorageRepair",
+        "Connections", "Dashboard", "Disaster", "ForkBomb", "Mesh", "PatchDay", "PatchDayAlone",
+        "ReplicatedVolumes", "Rollouts", "SharedVolumes", "Soak", "SoakOfStorage",
+        "StorageMaintenance", "StorageRepair",
     ]
 
     private var free = Array(0..<max(1, count))

@@ -10,14 +10,14 @@ import Testing
             "Patterns", "Expressions", "Gossip", "Raft", "Store", "APIResources", "APIServer",
             "Control", "AddOns", "Kubelet", "Services", "ReplicatedStorage", "LogCompression",
             "BackupPlan", "StoreViews", "PodRoutes", "Identity", "Wire", "Leases", "Liveness",
-            "ImagePlan", "PodLogs", "Diagnosis", "Alerts",
+            "ImagePlan", "PodLogs", "Diagnosis", "RolloutPlan", "Alerts",
         ]
 
     private static let shells = [
         "HostSystem", "HostFacts", "OutboundHTTP", "YAML", "NodeConfiguration", "Disk",
         "ContainerRuntime", "PKI", "NodeMetrics", "HTTP", "PeerTransport", "HostNetwork",
-        "ClusterSetup", "Ceph", "Backups", "Images", "Monitoring", "DaemonProcess", "ClusterAdmin",
-        "NodeSetup", "UserClient", "Dashboard",
+        "ClusterSetup", "Ceph", "Backups", "Images", "Rollouts", "Monitoring", "DaemonProcess",
+        "ClusterAdmin", "NodeSetup", "UserClient", "Dashboard",
     ]
 
     private static let libraries = [
@@ -65,7 +65,10 @@ import Testing
         "ImagePlan": objects + ["Store", "StoreViews"],
         "PodLogs": objects + ["Patterns"],
         "Diagnosis": objects + ["Store", "StoreViews"],
-        "Alerts": objects + ["Store", "StoreViews", "ReplicatedStorage", "BackupPlan", "Diagnosis"],
+        "RolloutPlan": objects + ["Store", "StoreViews", "ReplicatedStorage", "Diagnosis"],
+        "Alerts": objects + [
+            "Store", "StoreViews", "ReplicatedStorage", "BackupPlan", "Diagnosis", "RolloutPlan",
+        ],
         "Services": ["Base", "Gossip"],
         "PodRoutes": objects,
         "Identity": objects + ["Gossip", "Store"],

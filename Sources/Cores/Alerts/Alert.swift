@@ -1,5 +1,5 @@
 package import Base
-import JSON
+import Diagnosis
 package import Objects
 
 /// A state of the cluster that somebody should know of.
@@ -9,6 +9,7 @@ package struct Alert: Sendable, Equatable, Codable {
         case noQuorum = "NoQuorum"
         case nodeDown = "NodeDown"
         case storageDegraded = "StorageDegraded"
+        case operationFailed = "OperationFailed"
         case backupFailed = "BackupFailed"
         case diskFilling = "DiskFilling"
         case crashLoop = "CrashLoop"
@@ -97,13 +98,5 @@ package struct NodeCheck: Sendable, Equatable, Codable {
     package init(diskPercent: Int, claimPercents: [String: Int], hasSnapshotFailed: Bool) {
         (self.diskPercent, self.claimPercents) = (diskPercent, claimPercents)
         self.hasSnapshotFailed = hasSnapshotFailed
-    }
-}
-
-extension Node {
-    fileprivate var bootID: String? {
-        json[path: ["status", "nodeInfo", "bootID"]]?.string.map {
-            String(decoding: $0.utf8.prefix(36), as: UTF8.self)
-        }
     }
 }

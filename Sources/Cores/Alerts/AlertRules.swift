@@ -4,6 +4,7 @@ import Diagnosis
 import JSON
 package import Objects
 import ReplicatedStorage
+package import RolloutPlan
 import Store
 package import StoreViews
 
@@ -30,7 +31,8 @@ package struct AlertRules: Sendable {
     ///   - checks: by node. What a node without one has told before still holds.
     ///   - previous: the last result. An alert that lasts keeps its time.
     package mutating func evaluate(
-        _ view: DaemonView, checks: [String: NodeCheck], previous: [Alert], at now: WallTime
+        _ view: DaemonView, checks: [String: NodeCheck], rollouts: [Rollout], previous: [Alert],
+        at now: WallTime
     ) -> [Alert] {
         var evidence: Evidence = Evidence(view.snapshot, at: now)
         evidence.lostNodes = view.lost
@@ -42,6 +44,8 @@ package struct AlertRules: Sendable {
         var found: [Alert] = outages + crashLoops(evidence, known)
         found += Self.storage(view, down: down, known) + failedBackups(view, down: down, known, now)
         found += fillingDisks(view.snapshot, checks, previous)
+        found = found.filter { known[$0.key] != nil || !Self.isPlanned($0, by: rollouts) }
+        found += rollouts.compactMap(Self.failure)
         var seen: Set<String> = []
         let dated: [Alert] = found.filter { seen.insert($0.key).inserted }.map { alert in
             var alert: Alert = alert
@@ -51,6 +55,25 @@ package struct AlertRules: Sendable {
         return Alert.Kind.allCases.flatMap { kind in
             dated.filter { $0.kind == kind }.sorted { ($0.since, $0.key) < ($1.since, $1.key) }
                 .prefix(Self.alertsMax)
+        }
+    }
+
+    /// What outlasts the reboot gets its alert then.
+    private static func isPlanned(_ alert: Alert, by rollouts: [Rollout]) -> Bool {
+        guard let reboot = rollouts.first(where: \.isRebooting) else { return false }
+        return switch alert.kind {
+        case .nodeDown: reboot.isRebooting(PrintedName.node(alert.object))
+        case .storageDegraded, .crashLoop, .backupFailed: true
+        case .noQuorum, .operationFailed, .diskFilling: false
+        }
+    }
+
+    private static func failure(of rollout: Rollout) -> Alert? {
+        let kind: String = rollout.kind.rawValue
+        return rollout.unresolved.map {
+            Alert(
+                .operationFailed, kind, $0,
+                fix: "see \"podmesh \(kind) --status\"; repeat it, or dismiss it with --cancel")
         }
     }
 

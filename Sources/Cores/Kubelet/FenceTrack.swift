@@ -139,6 +139,13 @@ struct FenceTrack: Sendable {
         invalidate()
     }
 
+    /// The same for the notice of an earlier daemon.
+    mutating func setExtended(_ isExtended: Bool) {
+        if exchange(&grace, with: isExtended ? Fencing.restartGrace : .zero) != grace {
+            invalidate()
+        }
+    }
+
     /// Asks for new orders, and for a report on them, although nothing has changed.
     mutating func invalidate() {
         version += 1

@@ -38,6 +38,17 @@ extension KubeletCore {
         out.append(.write(tickets.next(), write))
     }
 
+    /// Nil once the kubelet has adopted its containers, and could start others.
+    package var unreadiness: String? {
+        node.notReadyMessage ?? (hasAdoptedPods ? nil : "it has not adopted its containers")
+    }
+
+    /// Keeps an earlier daemon's notice in force, or asks for the report that precedes its end.
+    mutating func followRestartNotice() {
+        if let isKept = restart.isKept(on: node.document) { fences.setExtended(isKept) }
+        if restart.withdrawal(from: node.document) != nil { fences.invalidate() }
+    }
+
     mutating func advanceFencing(_ now: Instant, _ out: inout Outbox<KubeletEffect>) {
         let step = restart.deadline == nil ? nil : restart.advance(node.document, at: now)
         if step == .extend { fences.extend(at: now) }

@@ -123,6 +123,9 @@ package struct KubeletCore: Sendable {
             guard onContact(contact, tenure: tenure, now, &out) else { return }
         case .leases(let report): guard onLeases(report, now, &out) else { return }
         case .stopping: onStopping(now, &out)
+        case .onTrial(let isOnTrial):
+            restart.isOnTrial = isOnTrial
+            followRestartNotice()
         case .daemonStalled: startLimit.noteStall(at: now)
         case .shutdown(let grace, let criticalGrace): onShutdown(grace, criticalGrace, now)
         case .podsChanged(let changes): onPodsChanged(changes, now, &out)
@@ -142,7 +145,7 @@ package struct KubeletCore: Sendable {
             if configuration.fencing.hasWatchdog { fences.watchdog.onVolumesChanged(changes) }
         case .nodeChanged(let json):
             node.onNodeChanged(json)
-            if restart.withdrawal(from: node.document) != nil { fences.invalidate() }
+            followRestartNotice()
             // A mirror belongs to its Node, so it waits for it.
             statics.isStale = true
             csi.invalidate()

@@ -31,6 +31,8 @@ package enum KubeletInput: Sendable {
     case nodeWarning(reason: String, message: String)
     /// The daemon is about to stop while its Pods run on. Answered by ``KubeletEffect/mayStop``.
     case stopping
+    /// Whether an upgrade may yet replace this daemon with the previous one.
+    case onTrial(Bool)
     /// The daemon got no CPU for a noticeable time.
     case daemonStalled
 

@@ -6,7 +6,8 @@ import Objects
 ///
 /// The daemon annotates its Node, and extends the leases once it sees the annotation committed:
 /// from then on every leader waits as much longer. The next daemon removes the annotation after it
-/// has given the guard ordinary leases again.
+/// has given the guard ordinary leases again. One that is on trial puts both off, so that its crash
+/// leaves the previous daemon the time to return.
 struct RestartNotice: Sendable {
     enum Step: Sendable, Equatable {
         /// The annotation is committed.
@@ -23,6 +24,7 @@ struct RestartNotice: Sendable {
     private var token: String?
     private(set) var deadline: Instant?
     private var waitEnd: Instant = .zero
+    var isOnTrial: Bool = false
 
     mutating func announce(on node: Node, token: String, at now: Instant) -> ObjectWrite {
         self.token = token
@@ -44,9 +46,14 @@ struct RestartNotice: Sendable {
         return isCommitted ? .extend : .giveUp
     }
 
+    /// Whether an earlier daemon's annotation extends the leases; nil once this one is stopping.
+    func isKept(on node: Node?) -> Bool? {
+        token == nil ? isOnTrial && node?.restartNotice != nil : nil
+    }
+
     /// Removes an earlier daemon's annotation, and never a newer one.
     func withdrawal(from node: Node?) -> ObjectWrite? {
-        guard token == nil, let node, node.restartNotice != nil else { return nil }
+        guard token == nil, !isOnTrial, let node, node.restartNotice != nil else { return nil }
         let metadata: JSON = [
             "resourceVersion": .string(node.metadata.resourceVersion),
             "annotations": [Node.restartAnnotation: .null],

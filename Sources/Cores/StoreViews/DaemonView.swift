@@ -24,6 +24,7 @@ package struct DaemonView: Sendable {
     /// Whether a change of this object counts as a change of the view.
     package static func isWatched(_ key: Key) -> Bool {
         watched.contains { $0.contains(key) }
+            || (key.group == "podmesh.io" && key.resource == "rollouts")
             || (key.namespace == "kube-system" && key.name.hasBytePrefix("podmesh-"))
     }
 }

@@ -20,6 +20,7 @@ import Objects
 import PKI
 import Raft
 import ReplicatedStorage
+import Rollouts
 import Store
 import StoreViews
 
@@ -37,6 +38,7 @@ import StoreViews
 ///     GET    volume          on a worker, the data of a local volume; see ``VolumeTunnel``
 ///     GET    monitor         logs, sockets and disks, for servers; see ``NodeMonitor``
 ///     GET    image           blobs of images, and turns to pull them; see ``ImageService``
+///     POST   rollout         upgrades and reboots, and with GET a package; see ``RolloutService``
 ///
 /// and for the administration socket alone
 ///
@@ -77,6 +79,7 @@ package struct ClusterRoutes: Sendable {
     private static let workerPaths: Set<String> = [
         certificatePath, usagePath, membersPath, leavePath, statusPath, problemsPath,
         VolumeLink.path, addressPath, localPathsPath, ImageService.path, NodeMonitor.path,
+        RolloutService.path,
     ]
 
     let configuration: MachineConfiguration
@@ -84,13 +87,14 @@ package struct ClusterRoutes: Sendable {
     private let shell: DaemonShell
     private let images: ImageService
     private let monitor: NodeMonitor
+    private let rollouts: RolloutService
     private let exports = SnapshotExport()
 
     init(
         configuration: MachineConfiguration, clusterID: String, shell: DaemonShell,
-        images: ImageService, monitor: NodeMonitor
+        images: ImageService, monitor: NodeMonitor, rollouts: RolloutService
     ) {
-        (self.images, self.monitor) = (images, monitor)
+        (self.images, self.monitor, self.rollouts) = (images, monitor, rollouts)
         self.configuration = configuration
         self.clusterID = clusterID
         self.shell = shell
@@ -136,6 +140,7 @@ package struct ClusterRoutes: Sendable {
             VolumeTunnel(shell: shell, exchange: exchange).open(to: query)
         case (.GET, ImageService.path) where images.respond(to: request, exchange): break
         case (.GET, NodeMonitor.path) where monitor.respond(to: request, exchange): break
+        case (_, RolloutService.path) where rollouts.respond(to: request, exchange): break
         case (.GET, Self.addressPath) where Self.node(sending: request) != nil:
             let name: MachineName? = Self.node(sending: request)
             onLoop(exchange) { shell in

@@ -27,6 +27,7 @@ import PKI
 import PeerTransport
 import PodLogs
 import Raft
+import Rollouts
 import Services
 import Store
 
@@ -96,13 +97,16 @@ package struct DaemonRunner: Sendable {
         let auditor = try Auditor(configuration.audit, logger: logger)
         let routes = ClusterRoutes(
             configuration: configuration, clusterID: identity.clusterID, shell: shell,
-            images: await shell.images, monitor: NodeMonitor(await shell.monitorHost))
+            images: await shell.images, monitor: NodeMonitor(await shell.monitorHost),
+            rollouts: await RolloutService(
+                shell.rolloutHost, shell.nodeAgent, isWorker: shell.isWorker))
         let front = APIFront(shell: shell, routes: routes, auditor: auditor)
         await shell.attach(front: front, streams: streams, auditor: auditor, pacer: pacer)
         await shell.liveness.attach(
             datagrams: datagrams, links: links,
             pacer: try await TurnPacer.start(on: shell.liveness.eventLoop),
             stateLoop: shell.asStateLoop)
+        await shell.nodeAgent.start { shell.deliver(.kubelet(.onTrial($0))) }
         let server = try await listen(front, trust, apiLoops)
         await listenAsKubelet(front, trust, apiLoops, logger)
         try await startDNS(shell, on: apiLoops.next())
@@ -151,6 +155,7 @@ package struct DaemonRunner: Sendable {
         Task { await shell.backups.run() }
         Task { await shell.images.keeper.run() }
         Task { await shell.alerts.run() }
+        Task { await shell.rollouts.run() }
         if configuration.raft.neverVote { Task { await VoterWatch(shell: shell).run() } }
         Task { await shell.replicatedStorage.run() }
     }

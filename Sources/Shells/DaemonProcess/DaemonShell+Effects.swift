@@ -58,7 +58,7 @@ extension DaemonShell {
         case .annotateAudit(let ticket, let annotations): annotateAudit(ticket, annotations)
         case .openStream(let ticket, let target): openStream(ticket, target)
         case .issueToken(let ticket, let issue): issueToken(ticket, issue)
-        case .answerCall(let ticket, let answer): calls?.end(ticket, answer)
+        case .answerCall(let ticket, let answer): onAnswered(ticket, answer)
         case .serveMetrics(let ticket, let page): serveMetrics(ticket, page)
         case .serveMachineLogs(let ticket, let path): serveMachineLogs(ticket, path)
         case .gatherUsage(let ticket, let query, let nodes): gatherUsage(ticket, query, from: nodes)

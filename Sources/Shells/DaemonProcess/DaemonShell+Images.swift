@@ -16,9 +16,6 @@ extension DaemonShell {
 
     private var imageView: ImageHost.View {
         let view: DaemonView = daemonView
-        let peers: [ImageHost.Peer] = core.liveContacts.map {
-            ImageHost.Peer($0.name, host: $0.host, port: Int($0.port), isWorker: $0.isWorker)
-        }
         // Gossip remembers for a while those that were removed.
         let servers: [String] = core.gossip.sortedMembers.filter { !$0.isWorker }.map(\.name.text)
             .filter { view.snapshot[ObjectKey(.nodes, name: $0)] != nil }

@@ -5,11 +5,9 @@ import Base
 import ContainerRuntime
 import Daemon
 import Kubelet
-import Liveness
 import Monitoring
 import NodeConfiguration
 import Objects
-import Raft
 import Store
 
 extension DaemonShell: MonitorHost.Daemon {
@@ -18,11 +16,7 @@ extension DaemonShell: MonitorHost.Daemon {
     }
 
     var monitorView: MonitorHost.View {
-        let peers: [MonitorHost.Peer] = core.liveContacts.map {
-            MonitorHost.Peer($0.name, host: $0.host, port: Int($0.port), isWorker: $0.isWorker)
-        }
-        return MonitorHost.View(
-            daemonView, peers: peers, isLeader: liveness.status.raft?.role == .leader)
+        MonitorHost.View(daemonView, peers: peers, isLeader: isLeader)
     }
 
     var storedSnapshot: Snapshot { core.storedSnapshot }

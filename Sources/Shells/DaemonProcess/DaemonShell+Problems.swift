@@ -65,7 +65,7 @@ extension DaemonShell {
         core.gossip.sortedMembers.compactMap(HostProblem.init(versionOf:))
     }
 
-    private var diskProblems: [HostProblem] {
+    var diskProblems: [HostProblem] {
         guard let raft = liveness.status.raft else { return [] }
         if raft.hasDiskFailed {
             let cause: ShellError.Code? = liveness.walError.withLockedValue { $0?.code }

@@ -24,6 +24,7 @@ import Objects
 import PKI
 import PeerTransport
 import Raft
+import Rollouts
 import Services
 import Store
 
@@ -96,6 +97,10 @@ actor DaemonShell {
     lazy var images: ImageService = ImageService(imageHost)
     lazy var inspector: Inspector = Inspector(monitorHost)
     lazy var alerts: AlertAgent = AlertAgent(monitorHost)
+    lazy var rollouts: RolloutAgent = RolloutAgent(rolloutHost)
+    lazy var nodeAgent: NodeAgent = NodeAgent(rolloutHost)
+    /// The writes of ``rollouts``, which bypass the API.
+    var transactions: [Ticket: CheckedContinuation<StoreAnswer, Never>] = [:]
     nonisolated let meter = RequestMeter()
     /// What the API's threads evaluate requests with; nil before the daemon's first step.
     nonisolated let view: NIOLockedValueBox<RequestView?>
@@ -275,6 +280,7 @@ actor DaemonShell {
             backups.wakeup.signal()
             images.keeper.wakeup.signal()
             alerts.wakeup.signal()
+            rollouts.wakeup.signal()
         }
         if hasMore { clock?.requestTurn() }
         clock?.endTurn(from: now, deadline: core.deadline)
@@ -304,6 +310,14 @@ actor DaemonShell {
         else { return liveness.reject("a raw store call", from: sender, on: channel) }
         receive(.call(ticket, call))
     }
+
+    var peers: [NodePeer] {
+        core.liveContacts.map {
+            NodePeer($0.name, host: $0.host, port: Int($0.port), isWorker: $0.isWorker)
+        }
+    }
+
+    var isLeader: Bool { liveness.status.raft?.role == .leader }
 
     /// A copy, to read from.
     nonisolated var sealer: DatagramSealer { liveness.sealer.withLockedValue { $0 } }

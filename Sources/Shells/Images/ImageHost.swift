@@ -1,5 +1,5 @@
 import Backups
-package import Base
+import Base
 package import ContainerRuntime
 import GRPCCore
 package import HTTP
@@ -15,25 +15,13 @@ package import StoreViews
 
 /// What the sharing and keeping of images need of the daemon that runs them.
 package struct ImageHost: Sendable {
-    /// Another node that is alive.
-    package struct Peer: Sendable {
-        let name: MachineName
-        let host: String
-        let port: Int
-        let isWorker: Bool
-
-        package init(_ name: MachineName, host: String, port: Int, isWorker: Bool) {
-            (self.name, self.host, self.port, self.isWorker) = (name, host, port, isWorker)
-        }
-    }
-
     package struct View: Sendable {
         let daemon: DaemonView
-        let peers: [Peer]
+        let peers: [NodePeer]
         /// Also those that are down.
         let servers: [String]
 
-        package init(_ daemon: DaemonView, peers: [Peer], servers: [String]) {
+        package init(_ daemon: DaemonView, peers: [NodePeer], servers: [String]) {
             (self.daemon, self.peers, self.servers) = (daemon, peers, servers)
         }
     }

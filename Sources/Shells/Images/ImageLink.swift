@@ -7,7 +7,6 @@ import HostSystem
 import ImagePlan
 import NIOConcurrencyHelpers
 import NIOCore
-import NIOSSL
 import NodeConfiguration
 import OutboundHTTP
 
@@ -23,14 +22,11 @@ struct ImageLink: Sendable {
 
     let node: String
     let isWorker: Bool
-    private var client: HTTPClient
+    private let client: HTTPClient
 
-    init(to peer: ImageHost.Peer, _ trust: MachineTrust) {
+    init(to peer: NodePeer, _ trust: MachineTrust) {
         (node, isWorker) = (peer.name.text, peer.isWorker)
-        client = HTTPClient(
-            target: .tls(host: peer.host, port: peer.port, context: trust.peerClient),
-            timeout: Self.connectTime)
-        client.verify = trust.verifier(of: peer.name, admitsWorker: peer.isWorker)
+        client = peer.client(trust, timeout: Self.connectTime)
     }
 
     init(toOwnDaemon configuration: MachineConfiguration) {

@@ -14,9 +14,6 @@ package struct ImagePush: Sendable {
     /// Gets a step, how many bytes it has done, and of how many if that is known.
     package typealias Progress = @Sendable (_ step: String, _ bytes: Int64, _ total: Int64?) -> Void
 
-    /// The first version whose nodes know pushed images.
-    private static let firstVersion: [Int] = [0, 18]
-
     private let configuration: MachineConfiguration
     private let name: String
     private let api: StorageAPI
@@ -101,9 +98,7 @@ package struct ImagePush: Sendable {
     /// An older node would ask a registry for the name, and run whatever that has.
     private static func requireUpgraded(_ nodes: [Node]) throws(ImageError) {
         for node in nodes {
-            guard let version = node.metadata.annotations[Node.versionAnnotation],
-                Programs.version(in: version).lexicographicallyPrecedes(firstVersion)
-            else { continue }
+            guard let version = node.olderVersion else { continue }
             throw ImageError(
                 "node \(node.name) runs podmesh \(version.escapedForTerminal), which knows no "
                     + "pushed images; upgrade or remove it first")

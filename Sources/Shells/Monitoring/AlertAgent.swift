@@ -2,11 +2,14 @@ import Alerts
 import Base
 import ClusterSetup
 import Foundation
+import HTTP
 package import HostSystem
 import JSON
 import Logging
 import NodeConfiguration
 import Objects
+import RolloutPlan
+import Rollouts
 import Store
 import StoreViews
 
@@ -32,6 +35,8 @@ package actor AlertAgent {
     /// When the ledger may be written again.
     private var saveAt: Instant = .zero
     private var checks: [String: NodeCheck] = [:]
+    private var rollouts: RolloutReader = RolloutReader()
+    private var ledAt: Instant = .now
     private var checkAt: Instant = .zero
 
     package init(_ host: MonitorHost) { (self.host, api) = (host, StorageAPI(host.configuration)) }
@@ -99,7 +104,14 @@ package actor AlertAgent {
             view.daemon, seenBy: host.name,
             liveServers: view.peers.filter { !$0.isWorker }.map(\.name.text),
             previous: own.ledger, at: .now)
-        if view.daemon.hasLeader { own.withdrawUnsent() }
+        if view.daemon.hasLeader {
+            own.withdrawUnsent()
+            ledAt = .now
+        } else if rollouts.read(view.daemon.snapshot).contains(where: {
+            $0.explainsLostQuorum(lasting: .now - ledAt)
+        }) {
+            own.ledger.alerts = []
+        }
         let deliveries: [Notifier.Delivery] =
             own.step(receivers.all.filter { $0.value.format != .heartbeat }, at: .now, .now)
         // Each start begins without a leader, so only what receivers have been told is saved.
@@ -132,7 +144,9 @@ package actor AlertAgent {
         guard var notifier = leading else { return }
         let now: WallTime = .now
         notifier.ledger.alerts =
-            rules.evaluate(view.daemon, checks: checks, previous: notifier.ledger.alerts, at: now)
+            rules.evaluate(
+                view.daemon, checks: checks, rollouts: rollouts.read(view.daemon.snapshot),
+                previous: notifier.ledger.alerts, at: now)
         notifier.ledger.noteOutages(of: rules.nodes, at: now)
         let deliveries: [Notifier.Delivery] = notifier.step(receivers.all, at: now, .now)
         leading = notifier

@@ -1,6 +1,7 @@
 package import Alerts
 import Base
 import Foundation
+import HTTP
 import HostSystem
 package import JSON
 package import Objects
@@ -34,14 +35,5 @@ extension Receiver {
     package static func writes(setting name: String, to receiver: Receiver?) -> [ObjectWrite] {
         let value: JSON = receiver.map { .string(Base64.encode($0.jsonBytes)) } ?? .null
         return [.create(.secrets, secret.emptyObject), .patch(secret, ["data": [name: value]])]
-    }
-}
-
-extension Node {
-    /// Nil unless it is a version of podmesh without logs and notifications.
-    package var olderVersion: String? {
-        metadata.annotations[Self.versionAnnotation].flatMap {
-            Programs.version(in: $0).lexicographicallyPrecedes([0, 18]) ? $0 : nil
-        }
     }
 }

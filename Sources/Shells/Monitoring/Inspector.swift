@@ -10,6 +10,8 @@ import NIOHTTP1
 import Objects
 import OutboundHTTP
 import PodLogs
+import RolloutPlan
+import Rollouts
 import Store
 import StoreViews
 
@@ -201,7 +203,8 @@ package final class Inspector: Sendable {
                 view.daemon.snapshot[AlertLedger.key]?.parseObject())
             var rules: AlertRules = AlertRules()
             health.alerts = rules.evaluate(
-                view.daemon, checks: [:], previous: ledger.alerts, at: .now)
+                view.daemon, checks: [:], rollouts: RolloutReader.read(view.daemon.snapshot),
+                previous: ledger.alerts, at: .now)
             health.outages = ledger.recentOutages(at: .now)
             health.deliveryFailures = ledger.mailboxes.compactMapValues(\.failure)
             return health

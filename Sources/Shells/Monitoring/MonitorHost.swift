@@ -1,6 +1,6 @@
 package import APIServer
 package import Alerts
-package import Base
+import Base
 import ClusterSetup
 package import ContainerRuntime
 import Foundation
@@ -9,7 +9,6 @@ import HostSystem
 package import Logging
 import NIOCore
 import NIOHTTP1
-import NIOSSL
 package import NodeConfiguration
 import OutboundHTTP
 package import Store
@@ -17,24 +16,12 @@ package import StoreViews
 
 /// What logs, diagnoses and notifications need of the daemon that runs them.
 package struct MonitorHost: Sendable {
-    /// Another node that is alive.
-    package struct Peer: Sendable {
-        let name: MachineName
-        let host: String
-        let port: Int
-        let isWorker: Bool
-
-        package init(_ name: MachineName, host: String, port: Int, isWorker: Bool) {
-            (self.name, self.host, self.port, self.isWorker) = (name, host, port, isWorker)
-        }
-    }
-
     package struct View: Sendable {
         let daemon: DaemonView
-        let peers: [Peer]
+        let peers: [NodePeer]
         let isLeader: Bool
 
-        package init(_ daemon: DaemonView, peers: [Peer], isLeader: Bool) {
+        package init(_ daemon: DaemonView, peers: [NodePeer], isLeader: Bool) {
             (self.daemon, self.peers, self.isLeader) = (daemon, peers, isLeader)
         }
     }
@@ -72,12 +59,7 @@ package struct MonitorHost: Sendable {
             return HTTPClient(
                 target: .socket(AdministrationClient(configuration: configuration).socket))
         }
-        guard let peer = view.peers.first(where: { $0.name.text == node }) else { return nil }
-        var client: HTTPClient = HTTPClient(
-            target: .tls(host: peer.host, port: peer.port, context: trust.peerClient),
-            timeout: .seconds(3), answerBytesMax: 1 << 20)
-        client.verify = trust.verifier(of: peer.name, admitsWorker: peer.isWorker)
-        return client
+        return view.peers.first { $0.name.text == node }?.client(trust, timeout: .seconds(3))
     }
 
     /// Nil if the node does not tell.
@@ -89,20 +71,5 @@ package struct MonitorHost: Sendable {
                 .request(.GET, NodeMonitor.path, headers: request.headers), response.code == 200
         else { return nil }
         return try? JSONDecoder().decode(Value.self, from: Data(response.body))
-    }
-}
-
-extension Encodable {
-    /// Equal values give equal bytes.
-    var jsonBytes: [UInt8] {
-        let encoder: JSONEncoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return Array((try? encoder.encode(self)) ?? Data())
-    }
-}
-
-extension HTTPExchange {
-    func respond(json value: some Encodable) {
-        respond(code: 200, headers: [("content-type", "application/json")], body: value.jsonBytes)
     }
 }

@@ -15,6 +15,7 @@ import Kubelet
 package import NodeConfiguration
 import Objects
 import PKI
+import Rollouts
 
 /// `podmesh reset`: takes a node out of its cluster, and removes what it has set up. It can be
 /// repeated after a failure. The configuration, static Pod manifests and image archives stay.
@@ -76,7 +77,7 @@ package struct NodeReset: Sendable {
             configuration.kubelet.podDirectory + ".restored",
             "\(configuration.dataDirectory)/\(DurableImages.fileName)",
             LastValidFiles(dataDirectory: configuration.dataDirectory).directory,
-            PushWorkspace.directory(of: configuration),
+            PushWorkspace.directory(of: configuration), UpgradeFiles.root,
         ]
         if configuration.hasOwnContainerd {
             leftovers += [

@@ -1,5 +1,6 @@
 import Base
 import ContainerRuntime
+import Disk
 import Foundation
 import HostSystem
 import NodeConfiguration
@@ -52,6 +53,20 @@ struct NodeServices: Sendable {
 
     func startDaemon() throws(ShellError) { try start(Self.daemon) }
 
+    /// What the daemon runs, as `/proc` names it; nil if there is none.
+    var daemonProgram: String? {
+        (try? SystemCommand.run("pgrep", ["--oldest"] + Self.selection(Self.daemon.pattern)))
+            .flatMap { FileTree.target(of: "/proc/\($0.prefix(beforeByte: "\n"))/exe") }
+    }
+
+    /// Without systemd. The fencing guard keeps running.
+    func restartDaemon(as words: [String]) throws(ShellError) {
+        try end(matching: Self.daemon.pattern)
+        // A process that exits loses its command line before it closes its files.
+        _ = try DataDirectory.lock(configuration.dataDirectory, waiting: .seconds(30))
+        try detach(words[0], words, as: Self.daemon)
+    }
+
     /// With its fencing guard.
     func stopDaemon() throws(ShellError) {
         try stop(Self.daemon)
@@ -88,12 +103,17 @@ struct NodeServices: Sendable {
             // systemctl does not sync the link that starts the unit at the next boot.
             try Folder.syncFileSystem(of: "/etc/systemd")
         } else if !isRunning(service.pattern) {
-            let variables: [String: String] = ProcessInfo.processInfo.environment
-            try DetachedProcess.start(
-                Installation.binary, ["podmesh", service.subcommand],
-                environment: variables.map { "\($0)=\($1)" },
-                log: "/var/log/\(service.unit).log")
+            try detach(Installation.binary, ["podmesh", service.subcommand], as: service)
         }
+    }
+
+    private func detach(_ program: String, _ words: [String], as service: Service)
+        throws(ShellError)
+    {
+        let variables: [String: String] = ProcessInfo.processInfo.environment
+        try DetachedProcess.start(
+            program, words, environment: variables.map { "\($0)=\($1)" },
+            log: "/var/log/\(service.unit).log")
     }
 
     private func isUnit(_ service: Service) -> Bool {

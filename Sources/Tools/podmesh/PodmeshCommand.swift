@@ -24,11 +24,11 @@ struct PodmeshCommand: AsyncParsableCommand {
             InitCommand.self, JoinCommand.self, RunCommand.self, ForgetCommand.self,
             RecoverCommand.self, DashboardCommand.self, FailoverCommand.self, StorageCommand.self,
             BackupCommand.self, ImagesCommand.self, LogsCommand.self, WhyCommand.self,
-            NotifyCommand.self, TakeOverCommand.self,
+            NotifyCommand.self, UpgradeCommand.self, RebootCommand.self, TakeOverCommand.self,
             MembersCommand.self, StatusCommand.self, KeyringCommand.self, SnapshotCommand.self,
             TokenCommand.self, KubeconfigCommand.self, SimulateCommand.self, BenchCommand.self,
             ValidateCommand.self, CompletionCommand.self, VersionCommand.self, GuardCommand.self,
-            HoldDNSCommand.self, PrepareVolumeCommand.self,
+            HoldDNSCommand.self, PrepareVolumeCommand.self, SuperviseUpgradeCommand.self,
         ])
 }
 

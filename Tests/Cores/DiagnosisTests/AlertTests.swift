@@ -2,6 +2,7 @@ import Alerts
 import Base
 import JSON
 import Objects
+import RolloutPlan
 import StoreViews
 import Testing
 
@@ -9,12 +10,14 @@ struct AlertRulesTests {
     private var scene = Scene()
     private var rules = AlertRules()
     private var alerts: [Alert] = []
+    private var rollouts: [Rollout] = []
 
     private mutating func look(after seconds: Int64 = 0, _ checks: [String: NodeCheck] = [:])
         -> [String]
     {
         scene.now = scene.now + .seconds(seconds)
-        alerts = rules.evaluate(scene.view, checks: checks, previous: alerts, at: scene.now)
+        alerts = rules.evaluate(
+            scene.view, checks: checks, rollouts: rollouts, previous: alerts, at: scene.now)
         return alerts.map { "\($0.kind.rawValue) \($0.object)" }
     }
 
@@ -24,6 +27,34 @@ struct AlertRulesTests {
         #expect(look(after: 60).count == 1)
         for name in ["p", "q"] { scene.put(pod: name, restarts: 4, runningFor: 0) }
         #expect([look(after: 590).count, look(after: 20).count] == [1, 0])
+    }
+
+    @Test mutating func `a planned reboot is silent until it fails`() throws {
+        var view = RolloutView(scene.view)
+        (view.servers, view.voters) = (["a"], ["a"])
+        var request = RolloutRequest(id: "1", origin: "a")
+        request.isForced = true
+        var core = RolloutCore()
+        rollouts = [try request.begin(beside: [], in: view) { _ in false }]
+        func advance(_ report: NodeReport?, at minute: Int64) -> Rollout {
+            var round = core.plan(rollouts[0], view)
+            round.reports["a"] = report
+            return core.advance(rollouts[0], by: round, view, at: .zero + .minutes(minute)).rollout
+        }
+        for _ in 0..<2 { rollouts = [advance(NodeReport(bootID: "x"), at: 0)] }
+        for node in ["a", "b"] { scene.put(node: node, ready: "Unknown") }
+        scene.put(pod: "p", restarts: 3, runningFor: nil, on: "c")
+        #expect(look() == ["NodeDown node/b"])
+        #expect(
+            [9, 10].map { rollouts[0].explainsLostQuorum(lasting: .minutes($0)) } == [true, false])
+        for minute in [Int64(1), 11] { rollouts = [advance(nil, at: minute)] }
+        #expect(
+            look() == [
+                "NodeDown node/a", "NodeDown node/b", "OperationFailed reboot",
+                "CrashLoop ns/deployment/web",
+            ])
+        rollouts[0].cancel()
+        #expect(!look().contains("OperationFailed reboot"))
     }
 
     @Test mutating func `a few crashes at the start are forgotten before anybody is told`() {

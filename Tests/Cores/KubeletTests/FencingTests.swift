@@ -129,4 +129,38 @@ import Testing
         world.run(for: Self.lease + .milliseconds(200))
         #expect(running(world) == 0, "another one votes now")
     }
+
+    @Test(arguments: [false, true])
+    func `a daemon on trial keeps the restart notice in force`(hasPassed: Bool) {
+        let world = World()
+        world.apply(makeFencedPod())
+        world.contact(world.now)
+        world.run(for: .seconds(1))
+        world.send(.stopping)
+        world.run(for: .seconds(1))
+        world.restartDaemon()
+        world.send(.onTrial(true))
+        for second in 0..<6 {
+            if hasPassed, second == 3 { world.send(.onTrial(false)) }
+            world.contact(world.now)
+            world.run(for: .seconds(1))
+        }
+        let node = world.objects[ObjectKey(.nodes, name: world.configuration.nodeName)]
+        #expect((Node(node ?? [:]).restartNotice == nil) == hasPassed)
+        world.run(for: .seconds(26))
+        #expect(running(world) == (hasPassed ? 0 : 1))
+        world.run(for: .seconds(3))
+        #expect(running(world) == 0)
+    }
+
+    @Test func `a daemon on trial gets no longer lease than the leader knows of`() {
+        let world = World()
+        world.send(.onTrial(true))
+        world.apply(makeFencedPod())
+        world.contact(world.now)
+        world.run(for: .seconds(1))
+        #expect(running(world) == 1)
+        world.run(for: Self.lease)
+        #expect(running(world) == 0)
+    }
 }

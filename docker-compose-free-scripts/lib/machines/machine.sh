@@ -30,7 +30,7 @@ make_disk() {
 power_on() {
     pid_of "$1" >/dev/null && return 0
     folder=$state/machines/$1
-    rm -f "$folder/pid" "$folder/plugged"
+    rm -f "$folder/pid" "$folder/plugged" "$folder/reboot"
     # As on a node with its own containerd, crun is called through this script.
     install "$scripts/packaging/drain-output" "$folder/disk/etc/containerd/crun"
     ln -sfn /usr/bin "$folder/disk/etc/containerd/real"
@@ -40,14 +40,9 @@ power_on() {
     sync_loop_disk "$folder/disk"
     remove_cgroup "$1"
     make_cgroup "$1"
-    # unshare waits outside of the machine and reaps its first process, so that no zombie keeps
-    # the number. The group has to be entered before the cgroup namespace is made.
-    PODMESH_STATE=$state PODMESH_BINARY=$podmesh bridge=$bridge setsid \
-        unshare --mount --net --uts --ipc --pid --fork sh -eu -c '
-            . "$1/lib/machines/cgroups.sh"
-            enter_cgroup "$2"
-            exec unshare --cgroup "$1/lib/machines/machine-init" "$2" "$1" "$3"
-        ' sh "$scripts" "$1" "$(address_of "$1")" </dev/null >>"$folder/console.log" 2>&1 &
+    PODMESH_STATE=$state PODMESH_BINARY=$podmesh bridge=$bridge \
+        setsid "$scripts/lib/machines/machine-board" "$1" "$scripts" "$(address_of "$1")" \
+        </dev/null >>"$folder/console.log" 2>&1 &
     holder=$!
     until pid=$(pid_of "$1"); do
         kill -0 "$holder" 2>/dev/null || fail "$1 did not start: $(tail -n 1 "$folder/console.log")"

@@ -27,6 +27,7 @@ stop_traefik() {
 deploy() {
     on 1 cat /etc/podmesh/kubeconfig >"$KUBECONFIG"
     await "three nodes are Ready" is_ready 3
+    stop_traefik
     # The client must outlast the power cut of vm-2.
     deploy_examples vm-1
 }

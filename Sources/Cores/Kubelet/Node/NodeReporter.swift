@@ -345,7 +345,7 @@ struct NodeReporter: Sendable {
     }
 
     /// Why the machine takes no Pods, nil when it does.
-    private var notReadyMessage: String? {
+    var notReadyMessage: String? {
         if isReady { return nil }
         if isShuttingDown { return Node.shutdownMessage }
         if !isRuntimeReady || !runtimeMessage.isEmpty { return runtimeMessage }

@@ -36,6 +36,7 @@ package struct BackupWatch: Sendable {
     private let interval: Span
     private let directory: BackupDirectory
     private let log: ProblemLog
+    private let saving: NIOLock = NIOLock()
     private let state: NIOLockedValueBox<BackupStatus> = NIOLockedValueBox(BackupStatus())
 
     package init(_ configuration: MachineConfiguration, _ host: BackupHost, clusterID: String) {
@@ -62,12 +63,19 @@ package struct BackupWatch: Sendable {
         }
     }
 
+    /// Adds a snapshot to the scheduled ones, unless those are off.
+    package func save() async throws {
+        guard interval > .zero else { return }
+        let current: BackupHost.State = try await host.currentState()
+        try await onThreadOfItsOwn {
+            try saving.withLock { try directory.save(current.store, current.metadata) }
+        }
+    }
+
     private func perform(_ step: BackupSchedule.Step) async -> Bool {
         do {
             switch step {
-            case .save:
-                let current: BackupHost.State = try await host.currentState()
-                try await onThreadOfItsOwn { try directory.save(current.store, current.metadata) }
+            case .save: try await save()
             case .copy:
                 try await onThreadOfItsOwn { try directory.copyNewest() }
                 state.withLockedValue { ($0.lastSuccess, $0.failure) = (.now, nil) }

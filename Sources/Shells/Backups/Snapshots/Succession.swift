@@ -4,6 +4,7 @@ package import Identity
 import JSON
 import Objects
 import PKI
+import RolloutPlan
 import Store
 import StoreViews
 
@@ -74,7 +75,7 @@ package struct Succession: Sendable {
         }
     }
 
-    /// The writes that keep ``workers`` in the cluster.
+    /// The writes that keep ``workers`` in the cluster, and cancel an upgrade or a reboot.
     func operations(on snapshot: Snapshot, at now: WallTime) -> [Store.Operation] {
         var decision: IdentityBook.Decision = IdentityBook.Decision()
         for name in workers {
@@ -87,6 +88,6 @@ package struct Succession: Sendable {
             decision.operations.append(.put(MachineRecord.key(of: name), record.document.bytes))
             decision.readdressNode(of: name, to: address, in: snapshot)
         }
-        return decision.operations
+        return decision.operations + Rollout.cancellations(in: snapshot)
     }
 }

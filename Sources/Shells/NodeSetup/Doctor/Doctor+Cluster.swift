@@ -21,7 +21,10 @@ extension Doctor {
             return report.add([problem], to: "cluster")
         }
         // The other kinds have checks with more detail.
-        for (kind, check) in [(Alert.Kind.nodeDown, "cluster"), (.diskFilling, "disk")] {
+        let checks: [(Alert.Kind, String)] = [
+            (.nodeDown, "cluster"), (.operationFailed, "cluster"), (.diskFilling, "disk"),
+        ]
+        for (kind, check) in checks {
             report.add(
                 health.alerts.filter { $0.kind == kind }.map {
                     HostProblem($0.message, fix: $0.fix, isError: kind == .nodeDown)
