@@ -102,6 +102,7 @@ import Testing
             shells + [
                 "Base", "JSON", "Daemon", "Identity", "Foundation", "ArgumentParser",
                 "ReplicatedStorage", "BackupPlan", "Objects", "Alerts", "Diagnosis", "PodLogs",
+                "RolloutPlan",
             ]
         ),
         (

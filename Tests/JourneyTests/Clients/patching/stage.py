@@ -15,7 +15,7 @@ from scene import STATE, Webhook, kubectl, shell
 NODES = [machine["name"] for machine in json.loads((STATE / "machines.json").read_text())]
 CLIENT = """
 while :; do for name in %s; do
-  wget -qO- -T 3 http://$name >/dev/null 2>&1 && echo ok || echo failed $name $(date +%%T)
+  timeout 3 wget -qO- http://$name >/dev/null 2>&1 && echo ok || echo failed $name $(date +%%T)
 done; usleep 100000; done"""
 
 
