@@ -23,7 +23,7 @@ extension JourneyTests {
         @Suite struct Slow {
             @Test(arguments: [
                 "unfit_nodes", "bad_daemons", "killed_supervisor", "power_cuts", "local",
-                "obstacles",
+                "obstacles", "repeated_reboots",
             ])
             func `also when packages, nodes and the power fail`(check: String) async throws {
                 try await PatchDay.run(check)

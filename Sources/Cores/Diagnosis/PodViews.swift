@@ -31,6 +31,8 @@ package struct ContainerReport {
     let spec: Container
     /// An init container that is no sidecar.
     let runsOnce: Bool
+    /// When the Pod last got or lost its sandbox.
+    let sandboxChangedAt: WallTime?
 
     var name: String { spec.name }
     var isReady: Bool { json["ready"] == true }
@@ -52,12 +54,20 @@ package struct ContainerReport {
         return nil
     }
 
+    /// As at a graceful shutdown. The condition's time may be a moment later than a first run's.
+    private func hasEndedWithSandbox(_ end: End) -> Bool {
+        guard let change = sandboxChangedAt, let start = end.startedAt, let finish = end.finishedAt
+        else { return false }
+        return finish <= change && change - start >= .seconds(3)
+    }
+
     /// Whether it has ended at least so often, each time soon after its start.
     ///
     /// - Parameter isPatient: a container counts until it has run for ten minutes. Otherwise it is
     ///   enough that it has clearly outlasted its last run.
     func keepsCrashing(restarts: Int64, isPatient: Bool, at now: WallTime) -> Bool {
         guard restartCount >= restarts, let last = lastEnd, !last.isOfNode,
+            !hasEndedWithSandbox(last),
             last.duration < Self.steadyTime, !(runsOnce && end?.exitCode == 0)
         else { return false }
         guard let runningSince else { return true }
@@ -77,7 +87,10 @@ extension Pod {
                         ContainerReport(
                             json: $0, spec: spec,
                             runsOnce: field != "containerStatuses"
-                                && spec.json["restartPolicy"] != "Always")
+                                && spec.json["restartPolicy"] != "Always",
+                            sandboxChangedAt: condition("PodReadyToStartContainers")?.json[
+                                "lastTransitionTime"
+                            ].time)
                     }
                 }
             }
@@ -114,7 +127,8 @@ extension Pod {
 
     /// The name of a container that has crashed again and again.
     package func crashingContainer(isPatient: Bool, at now: WallTime) -> String? {
-        guard !isFinished, !isBeingDeleted else { return nil }
+        guard !isFinished, !isBeingDeleted, condition("Ready")?.reason != Pod.nodeShutdownReason
+        else { return nil }
         return reports.first { $0.keepsCrashing(restarts: 3, isPatient: isPatient, at: now) }?.name
     }
 }

@@ -90,14 +90,16 @@ struct RebootGate {
             else { continue }
             let workload: String = "\(key.namespace)/\(key.title)"
             guard thinned.contains(workload) else { return .evict(last.key, workload: workload) }
-            return .wait("all Pods of \(workload) would stop with it; drain it, or add --force")
+            return .wait(
+                "all Pods of \(workload) would stop with it; cordon it, delete one of them, and "
+                    + "uncordon it")
         }
         for (budget, pods) in budgets {
             let stopping: Int = pods.count { !isHandedOver($0) }
             guard stopping > budget.allowed else { continue }
             return .wait(
                 "\(stopping) Pods of PodDisruptionBudget \(budget.title) would stop with it, and "
-                    + "only \(budget.allowed) may; drain it, or add --force")
+                    + "only \(budget.allowed) may; drain it, and uncordon it after its reboot")
         }
         return .go
     }

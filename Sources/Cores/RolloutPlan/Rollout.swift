@@ -94,7 +94,7 @@ package struct Rollout: Sendable, Equatable, Codable {
     /// Stops it after the nodes that have begun, and dismisses the alert about a failure.
     package mutating func cancel() {
         unresolved = nil
-        if state == .running { (state, message) = (.cancelled, "It was cancelled.") }
+        if state == .running { (state, message) = (.cancelled, "It was stopped with --cancel.") }
     }
 
     /// What a restored cluster must write, so that it does not go on with its original's.
@@ -113,7 +113,7 @@ package struct Rollout: Sendable, Equatable, Codable {
 
     /// Whether Pods and storage may be missing a node, or recovering, because of it.
     package var isRebooting: Bool {
-        kind == .reboot && !request.isDryRun && phase == .rolling
+        kind == .reboot && !request.isDryRun && state == .running && phase == .rolling
             && steps.contains { $0.state == .running || $0.state == .done }
     }
 

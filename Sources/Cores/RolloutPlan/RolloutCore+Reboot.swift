@@ -48,7 +48,9 @@ extension RolloutCore {
         let name: String = turn.rollout.steps[index].name
         let verdict: RebootGate.Verdict = turn.rollout.request.isForced ? .go : turn.examine(name)
         switch (verdict, turn.rollout.request.isDryRun) {
-        case (.go, true), (.evict, true): set(index, .done, "it would be rebooted", &turn)
+        case (.go, true): set(index, .done, "it would be rebooted", &turn)
+        case (.evict(let pod, _), true):
+            set(index, .done, "it would be rebooted, if Pod \(pod.name) moves when evicted", &turn)
         case (.wait(let obstacle), true):
             set(index, .failed, "it would wait, because \(obstacle)", &turn)
         case (.go, false): begin(index, "rebooting", &turn)

@@ -54,8 +54,8 @@ package struct RolloutRequest: Sendable, Equatable, Codable {
             let command: String = "podmesh \(running.kind.rawValue)"
             throw StatusError(
                 .conflict,
-                "another \(running.kind.rawValue) is running; see \"\(command) --status\", or stop "
-                    + "it with \"\(command) --cancel\"")
+                "the last \(running.kind.rawValue) still runs; see \"\(command) --status\", or "
+                    + "stop it with \"\(command) --cancel\"")
         }
         let members: [Node] = view.servers.union(view.workers).sorted().compactMap(view.node)
         if let unknown = nodes.first(where: { name in !members.contains { $0.name == name } }) {

@@ -24,9 +24,24 @@ package enum MachinePower {
             try SystemCommand.run("systemctl", ["reboot"])
             return
         }
-        let script: String = "kill -s PWR $0; while kill -0 $0; do sleep 0.1; done; exec reboot"
+        let script: String = """
+            kill -s PWR $0; while kill -0 $0 2>/dev/null; do sleep 0.1; done
+            words=$(reboot 2>&1) && exit
+            mkdir -p /run/podmesh; echo "$words" | tee \(failurePath)
+            exec podmesh "$@"
+            """
         try DetachedProcess.start(
-            "/bin/sh", ["sh", "-c", script, "\(getpid())"],
-            environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" })
+            "/bin/sh", ["sh", "-c", script, "\(getpid())"] + CommandLine.arguments.dropFirst(),
+            environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" },
+            log: "/var/log/podmesh.log")
+    }
+
+    private static let failurePath: String = "/run/podmesh/reboot-failure"
+
+    /// For the daemon that is started when the program `reboot` has failed.
+    package static func takeRebootFailure() -> String? {
+        guard let words = try? SystemFile.text(of: failurePath) else { return nil }
+        unlink(failurePath)
+        return "the program \"reboot\" has failed: \(words.prefix(beforeByte: "\n"))"
     }
 }

@@ -33,7 +33,7 @@ package actor NodeAgent {
     private var fileWork: Task<Void, Never>?
     private var isRebooting: Bool = false
     /// Told once, so that a later reboot tries again.
-    private var rebootFailure: String?
+    private var rebootFailure: String? = MachinePower.takeRebootFailure()
 
     package init(_ host: RolloutHost) {
         self.host = host
@@ -164,6 +164,7 @@ package actor NodeAgent {
         else { throw RolloutError("it is down") }
         var (piece, count): ([UInt8], Int) = ([], 0)
         let name: String = "\(upgrade.id)/\(package.architecture)"
+        let start: Instant = .now
         await noteDownload(nil, of: upgrade.id)
         let rejection: HTTPClient.Response? = try await client.stream(
             RolloutService.path, headers: [(RolloutService.packageHeader, name)]
@@ -176,7 +177,8 @@ package actor NodeAgent {
                 try File(opening: path, O_WRONLY | O_CREAT | O_APPEND).write(full)
             }
             let percent: Int = count * 5 / max(1, package.bytes) * 20
-            await self.noteDownload("downloading the package: \(percent)%", of: upgrade.id)
+            let share: String = .now - start > .seconds(3) ? ": \(percent)%" : ""
+            await self.noteDownload("downloading the package\(share)", of: upgrade.id)
         }
         if let rejection { throw RolloutError("it responds with \(rejection.code)") }
         await note(UpgradeProgress(.preparing, "checking the package"), of: upgrade.id)

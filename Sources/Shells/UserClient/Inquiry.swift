@@ -77,6 +77,8 @@ package struct Inquiry: Sendable {
             try await client.stream(path("logs", options)) { bytes in
                 let output: [UInt8] = printer.print(bytes)
                 guard (try? FileHandle.standardOutput.write(contentsOf: output)) != nil else {
+                    // As with `head`, which has read all that it wants.
+                    if errno == EPIPE { exit(0) }
                     throw ShellError.system("write the lines")
                 }
                 for problem in exchange(&printer.problems, with: []) { onProblem(problem) }

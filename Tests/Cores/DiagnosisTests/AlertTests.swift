@@ -3,6 +3,7 @@ import Base
 import JSON
 import Objects
 import RolloutPlan
+import Store
 import StoreViews
 import Testing
 
@@ -55,6 +56,20 @@ struct AlertRulesTests {
             ])
         rollouts[0].cancel()
         #expect(!look().contains("OperationFailed reboot"))
+    }
+
+    @Test(arguments: [Int64(0), 20])
+    mutating func `what reboots have ended has not crashed`(sandboxAge: Int64) {
+        let key = scene.put(pod: "p", restarts: 3, runningFor: 0)
+        var pod = scene.view.snapshot[key]!.parseObject()!
+        pod[path: ["status", "conditions"]] = [
+            [
+                "type": "PodReadyToStartContainers", "status": "True",
+                "lastTransitionTime": scene.time(sandboxAge),
+            ]
+        ]
+        scene.put(.pods, "p", pod)
+        #expect(look().isEmpty == (sandboxAge == 0))
     }
 
     @Test mutating func `a few crashes at the start are forgotten before anybody is told`() {

@@ -74,7 +74,7 @@ struct RolloutTests {
         #expect(rejection(.reboot).hasBytePrefix("these nodes are down: w1."))
         try fleet.start(.upgrade) { $0.nodes = ["w1"] }
         fleet.run(seconds: 5)
-        #expect(rejection(.reboot).hasBytePrefix("another upgrade is running"))
+        #expect(rejection(.reboot).hasBytePrefix("the last upgrade still runs"))
         let running = fleet.rollout
         try fleet.start(.upgrade) { $0.nodes = ["w1"] }
         #expect(fleet.rollout == running)
@@ -135,6 +135,7 @@ struct RolloutTests {
         fleet.run(seconds: second)
         let begun = fleet.waves
         fleet.rollout?.cancel()
+        #expect(fleet.rollout?.isRebooting == false, "a node that stays away is reported")
         fleet.run(seconds: 40)
         #expect(fleet.waves == begun && fleet.rollout?.isActive == false)
         #expect(fleet.states.filter { $1 != .cancelled }.keys.sorted() == begun.sorted())

@@ -18,9 +18,10 @@ package struct LocalUpgrade {
     package func run(_ path: String, timeoutSeconds: Int, allowsDowngrade: Bool, isDryRun: Bool)
         async throws -> String
     {
-        if let job = UpgradeJob.read(), job.isOrphaned { try job.launch() }
-        guard UpgradeJob.read()?.isPending != true else {
-            throw RolloutError("\(UpgradeJob.busyText); repeat the command in a minute")
+        if let job = UpgradeJob.read(), job.isPending {
+            say("The upgrade to \(job.upgrade.version) still runs on this node.")
+            if job.isOrphaned { try job.launch() }
+            try await follow(job.upgrade.id)
         }
         let lock: RecordLock = try UpgradeJob.lock()
         let files: UpgradeFiles = try UpgradeFiles()
@@ -37,6 +38,7 @@ package struct LocalUpgrade {
             try? files.remove(but: nil)
             throw error
         }
+        say("Started. It goes on after Ctrl-C; repeat the command to follow it.")
         try await follow(upgrade.id)
         return "Node \(node.name) was upgraded to \(upgrade.version)."
     }

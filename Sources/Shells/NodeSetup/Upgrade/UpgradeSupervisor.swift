@@ -2,6 +2,7 @@ import Base
 import ClusterSetup
 import Foundation
 import HostSystem
+import Logging
 import NIOCore
 import NIOHTTP1
 package import NodeConfiguration
@@ -14,6 +15,9 @@ import Rollouts
 package struct UpgradeSupervisor {
     /// systemd kills a daemon that has not stopped after 90 s.
     private static let restartMax: Span = .minutes(2)
+    private static let logger: Logger = Logger(label: "podmesh") {
+        StreamLogHandler.standardError(label: $0)
+    }
 
     private let node: MachineConfiguration
     private let lock: RecordLock
@@ -44,13 +48,14 @@ package struct UpgradeSupervisor {
             outcome = await rollBack(.failed, "\(error)")
         }
         dpkg = nil
-        try? files.remove(but: outcome.stage == .installed ? files.program : nil)
         try note(outcome)
+        try? files.remove(but: outcome.stage == .installed ? files.program : nil)
     }
 
     private mutating func note(_ progress: UpgradeProgress) throws {
         guard exchange(&job.progress, with: progress) != progress else { return }
-        FileHandle.standardError.write(Data("\(progress.stage): \(progress.message)\n".utf8))
+        let words: String = progress.message.isEmpty ? "installed" : progress.message
+        Self.logger.info("upgrade to \(job.upgrade.version): \(words)")
         try job.record(holding: lock)
     }
 

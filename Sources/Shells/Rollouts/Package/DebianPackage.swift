@@ -52,7 +52,7 @@ package struct DebianPackage: Sendable {
     }
 
     private static func lastLines(of text: String) -> String {
-        text.splitBytes(separator: "\n").suffix(4).map { $0.trimmingCharacters(in: .whitespaces) }
+        text.splitBytes(separator: "\n").suffix(6).map { $0.trimmingCharacters(in: .whitespaces) }
             .joined(separator: "; ")
     }
 
@@ -130,7 +130,19 @@ package struct DebianPackage: Sendable {
             "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             "DPKG_FRONTEND_LOCKED=1", "DEBIAN_FRONTEND=noninteractive", "PODMESH_KEEP_DAEMON=1",
         ]
-        try run("env", variables + ["dpkg", "--install", path], or: "dpkg has failed")
+        // dpkg forgets a hold, by which users keep "apt upgrade" away from the package.
+        let selection: String = try SystemCommand.run("dpkg", ["--get-selections", "podmesh"])
+        let result: Result<String, any Error> = Result {
+            try run(
+                "env", variables + ["dpkg", "--install", path],
+                or: "dpkg has failed, and may have left the package half installed; remove the "
+                    + "cause, and repeat the command")
+        }
+        if selection.containsBytes("hold") {
+            try SystemCommand.run(
+                "env", variables + ["dpkg", "--set-selections"], input: selection)
+        }
+        _ = try result.get()
         // dpkg syncs the files, but not all of the directories in which it renames them.
         for path in [program, "/var/lib/dpkg"] { try Folder.syncFileSystem(of: path) }
     }

@@ -39,7 +39,7 @@ package struct UpgradeFiles: Sendable {
     /// Creates the directory, unless the bytes would bring its disk to where Pods are evicted.
     func makeRoom(for bytes: Int, _ node: MachineConfiguration) throws {
         for path in [Self.root, directory] { try Folder.make(path) }
-        try Self.requireRoom(for: bytes, in: directory, node)
+        try Self.requireRoom(for: bytes, in: Self.root, node)
     }
 
     static func requireRoom(for bytes: Int, in path: String, _ node: MachineConfiguration)
@@ -59,7 +59,8 @@ package struct UpgradeFiles: Sendable {
             do {
                 let (package, version): (Upgrade.Package, String) = try take(path, node)
                 guard !packages.contains(where: { $0.architecture == package.architecture }) else {
-                    throw RolloutError("it is the second for \(package.architecture)")
+                    throw RolloutError(
+                        "it is the second for \(package.architecture); name one version")
                 }
                 packages.append(package)
                 versions.insert(version)

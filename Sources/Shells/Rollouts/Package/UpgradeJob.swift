@@ -11,7 +11,7 @@ package import RolloutPlan
 package struct UpgradeJob: Sendable, Codable {
     package static let subcommand: String = "supervise-upgrade"
     package static let directory: String = "/run/podmesh"
-    package static let busyText: String = "another upgrade is under way on this node"
+    static let busyText: String = "another upgrade is under way on this node"
     private static let name: String = "upgrade.json"
     private static let lockPath: String = "\(directory)/upgrade.lock"
 
@@ -49,7 +49,7 @@ package struct UpgradeJob: Sendable, Codable {
     /// A supervisor holds it, and so does whoever prepares a job for one.
     package static func lock() throws -> RecordLock {
         mkdir(directory, 0o755)
-        for _ in 0..<20 {
+        for _ in 0..<100 {
             if let lock = try RecordLock(lockPath) { return lock }
             usleep(50_000)
         }

@@ -15,8 +15,8 @@ from scene import STATE, Webhook, kubectl, shell
 NODES = [machine["name"] for machine in json.loads((STATE / "machines.json").read_text())]
 CLIENT = """
 while :; do for name in %s; do
-  timeout 3 wget -qO- http://$name >/dev/null 2>&1 && echo ok || echo failed $name $(date +%%T)
-done; usleep 100000; done"""
+  out=$(timeout 3 wget -qO- http://$name 2>&1) && echo ok || echo failed $name $(date +%%T) $out
+done; usleep 50000; done"""
 
 
 def apply(kind, name, spec, version="apps/v1"):

@@ -63,7 +63,7 @@ def upgrade():
         webhook.wait_for("firing OperationFailed upgrade")
         with undisturbed("web", "db"):
             start(f"upgrade {package}")
-            shell("podmesh reboot --all", fails=True, says="another upgrade is running")
+            shell("podmesh reboot --all", fails=True, says="the last upgrade still runs")
             shell(f"podmesh upgrade {package}", says=f"{len(NODES)} nodes were upgraded")
         webhook.wait_for("resolved OperationFailed upgrade")
     has_everywhere(package)
@@ -261,6 +261,7 @@ def power_cuts():
 def local():
     deploy()
     package = good_package()
+    shell("echo podmesh hold | dpkg --set-selections", WORKER)
     with undisturbed():
         bad = packages.build_bad(STATE, next_suffix(), "exits")
         shell(f"podmesh upgrade --local {bad}", WORKER, fails=True, says="went back")
@@ -275,6 +276,10 @@ def local():
         shell(f"podmesh upgrade --local {older}", WORKER, fails=True, says="--allow-downgrade")
         shell(f"podmesh upgrade --local {older} --allow-downgrade", WORKER, says="was upgraded")
     expect(installed(WORKER).endswith("+0"))
+    shell("dpkg --get-selections podmesh", WORKER, says="hold")
+    failing = good_package(postinst="[ -e /run/mended ] || { echo no luck >&2; exit 1; }\n")
+    shell(f"podmesh upgrade --local {failing}", WORKER, fails=True, says="no luck")
+    shell(f"touch /run/mended; podmesh upgrade --local {failing}", WORKER, says="was upgraded")
     eventually("nothing is left", has_no_leftovers)
 
 
@@ -308,6 +313,27 @@ def obstacles():
     node_that_says("no quorum without machine-2", "reboot")
     boot("machine-3")
     wait_for_end("reboot")
+
+
+@check
+def repeated_reboots():
+    """Pods that restart with their node have not crashed."""
+    serve("StatefulSet", "pinned", 1, nodeSelector={"kubernetes.io/hostname": WORKER})
+    with receiving() as webhook:
+        for _ in range(3):
+            shell(f"podmesh reboot {WORKER}")
+        shell("podmesh why statefulset/pinned", says="1 of 1")
+        time.sleep(15)
+        equal(webhook.told(), [])
+    program = "/run/podmesh/bin/reboot"
+    shell(
+        f"cp {program} /run/saved; printf '#!/bin/sh\\necho inhibited; exit 1' >{program}", WORKER
+    )
+    shell(f"podmesh reboot {WORKER}", fails=True, says="has failed: inhibited")
+    eventually("its Pod is back", lambda: shell("podmesh why statefulset/pinned"))
+    shell(f"cp /run/saved {program}", WORKER)
+    shell(f"podmesh reboot {WORKER}")
+    kubectl("delete", "statefulset,service", "pinned")
 
 
 run()
