@@ -157,8 +157,8 @@ package struct RolloutCore: Sendable {
         if rollout.request.isDryRun {
             let isBlocked: Bool = rollout.steps.contains { $0.state == .failed }
             turn.rollout.state = isBlocked ? .failed : .done
-            turn.rollout.message =
-                "The dry run has \(isBlocked ? "found an obstacle" : "passed"). Nothing was changed."
+            let finding: String = isBlocked ? "found an obstacle" : "passed"
+            turn.rollout.message = "The dry run has \(finding). Nothing was changed."
             return
         }
         if rollout.isRebooting, !rollout.request.isForced, let obstacle = turn.recoveryObstacle {

@@ -114,6 +114,7 @@ package struct RolloutClient {
     private func follow(_ started: Rollout) async throws -> String {
         var (rollout, heardAt): (Rollout, Instant) = (started, .now)
         var shown: [String: String] = [:]
+        var pause: Span = .milliseconds(200)
         while true {
             for step in rollout.status.nodes where step.state != .waiting || !step.message.isEmpty {
                 let words: [String] = [step.name, step.state.rawValue, step.message]
@@ -132,7 +133,10 @@ package struct RolloutClient {
             {
                 say(message)
             }
-            try await Task.sleep(for: .milliseconds(200))
+            try await Task.sleep(for: .nanoseconds(pause.nanoseconds))
+            let start: Instant = .now
+            // On a slow machine, the upgrade needs the CPU.
+            defer { pause = min(max((.now - start) * 4, .milliseconds(200)), .seconds(2)) }
             do {
                 let all: [Rollout] = try await call(.read, timeout: .seconds(5))
                 guard let newest = all.first(where: { $0.request.id == started.request.id }) else {

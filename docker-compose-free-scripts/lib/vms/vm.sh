@@ -48,11 +48,11 @@ on() {
 # put N FILE PATH
 put() { on "$1" "install -D /dev/stdin $3" <"$2"; }
 
-# each COMMAND…: runs it for all three VMs at once, with the number as its last argument.
+# each COMMAND…: runs it for all VMs, or those in $vms, at once, with the number as its last argument.
 each() {
     jobs=
-    for number in 1 2 3; do
-        "$@" $number &
+    for number in ${vms:-1 2 3}; do
+        "$@" "$number" &
         jobs="$jobs $!"
     done
     for job in $jobs; do wait "$job"; done

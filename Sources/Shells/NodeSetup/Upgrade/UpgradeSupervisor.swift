@@ -83,7 +83,7 @@ package struct UpgradeSupervisor {
         var trial: Trial = Trial(start: start, timeout: .seconds(Int64(job.upgrade.timeoutSeconds)))
         while true {
             if let verdict = trial.note(await observe(), at: .now) { return verdict }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.sleep(for: .milliseconds(200))
         }
     }
 
