@@ -111,7 +111,7 @@ struct Cluster: Sendable {
         of: 4, in: "patched", networks: ["172.30.134"], option: "--installed", servers: 3,
         hasLoopDisks: true)
     static let patchedAlone = Cluster(
-        of: 3, in: "patched-alone", networks: ["172.30.135"], option: "--installed", servers: 1)
+        of: 4, in: "patched-alone", networks: ["172.30.135"], option: "--installed", servers: 1)
     /// One node with such a disk, and the CSI test driver.
     static let unsyncedStorage = Cluster(
         of: 1, in: "unsynced-csi", networks: ["172.30.131"], hasLoopDisks: true)

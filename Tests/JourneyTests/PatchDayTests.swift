@@ -23,7 +23,7 @@ extension JourneyTests {
         @Suite struct Slow {
             @Test(arguments: [
                 "unfit_nodes", "bad_daemons", "killed_supervisor", "power_cuts", "local",
-                "obstacles", "repeated_reboots",
+                "obstacles", "repeated_reboots", "storage",
             ])
             func `also when packages, nodes and the power fail`(check: String) async throws {
                 try await PatchDay.run(check)
@@ -32,7 +32,7 @@ extension JourneyTests {
     }
 
     @Suite(.serialized, .running(.patchedAlone)) struct PatchDayAlone {
-        @Test(arguments: ["upgrade", "reboot"])
+        @Test(arguments: ["upgrade", "reboot", "restore"])
         func `one server with workers is patched too`(check: String) async throws {
             try await PatchDay.run(check, on: .patchedAlone)
         }

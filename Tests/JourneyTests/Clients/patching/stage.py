@@ -24,12 +24,15 @@ def apply(kind, name, spec, version="apps/v1"):
     kubectl("apply", "--validate=false", "--filename=-", stdin=json.dumps(manifest))
 
 
-def serve(kind, name, replicas, delay=0, **pod):
+def serve(kind, name, replicas, delay=0, claim=None, **pod):
     command = (
         f"sleep {delay}; hostname >/tmp/index.html; trap exit TERM; httpd -f -p 80 -h /tmp & wait"
     )
     main = {"name": "main", "image": "busybox", "command": ["sh", "-c", command]}
     main["readinessProbe"] = {"httpGet": {"port": 80}}
+    if claim:
+        main["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
+        pod["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]
     labels = {"app": name}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [main], **pod}}
     apply(
@@ -93,26 +96,21 @@ def outside_client(service):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     results, stop = [], threading.Event()
 
+    # The first worker is back when the next node's turn comes, and the first server is the last.
+    workers = kubectl(
+        "get", "nodes", "--selector=!node-role.kubernetes.io/control-plane", "-o=name"
+    )
+    first = workers.split()[0].removeprefix("node/")
+    others = [STATE / "machines" / node / "reboot" for node in NODES if node != first]
+
     def ask():
+        node = "machine-1"
         while not stop.wait(0.05):
-            node = "machine-1" if returned(NODES[-1]) < 3 or is_off(NODES[-1]) else NODES[-1]
+            node = first if any(path.exists() for path in others) else node
             try:
                 results.append(opener.open(f"http://{addresses[node]}:{port}", timeout=3).status)
             except OSError as error:
                 results.append(f"{time.strftime('%X')} {node} {error}")
-
-    # The workers reboot first, and the first server last.
-    first_boots = boot_ids()
-    since = {}
-
-    def is_off(node):
-        return not (STATE / "machines" / node / "plugged").exists()
-
-    def returned(node):
-        with contextlib.suppress(OSError, TypeError, KeyError):
-            if node not in since and boot_id(node) != first_boots[node]:
-                since[node] = time.monotonic() + 5
-        return time.monotonic() - since.get(node, time.monotonic())
 
     thread = threading.Thread(target=ask)
     thread.start()

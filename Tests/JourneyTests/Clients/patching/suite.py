@@ -336,4 +336,46 @@ def repeated_reboots():
     kubectl("delete", "statefulset,service", "pinned")
 
 
+@check
+def restore():
+    """On a cluster with one server."""
+    deploy()
+    budget = {"selector": {"matchLabels": {"app": "db"}}, "maxUnavailable": 0}
+    apply("PodDisruptionBudget", "db", budget, "policy/v1")
+    before = boot_ids()
+    start("reboot --all")
+    node_that_says("default/db allows no disruption", "reboot")
+    shell(
+        """podmesh snapshot save /var/lib/saved
+        while pkill --full '^[^ ]*podmesh run'; do sleep 0.2; done
+        podmesh forget; podmesh snapshot restore /var/lib/saved --identity /var/lib/podmesh/old
+        podmesh up"""
+    )
+    kubectl("delete", "poddisruptionbudget", "db")
+    expect("restored" in wait_for_end("reboot", "cancelled")["message"])
+    time.sleep(5)
+    equal(boot_ids(), before)
+
+
+@check
+def storage():
+    for node in NODES[:3]:
+        shell("podmesh storage enable --size 2Gi", node)
+    eventually("it is whole", lambda: shell("podmesh storage status", says="is healthy"), 180)
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "32Mi"}}}
+    apply("PersistentVolumeClaim", "notes", claim | {"storageClassName": "replicated"}, "v1")
+    serve("StatefulSet", "notes", 1, claim="notes")
+    kubectl("exec", "notes-0", "--", "sh", "-c", "echo kept >/data/word")
+    report = ["get", "configmap", "podmesh-storage", "--namespace=kube-system", "-o=yaml"]
+    eventually("its own alert is over", lambda: kubectl(*report, out=r"\bhealthy"), 90)
+    with receiving() as webhook:
+        start("reboot --all")
+        node_that_says("replicated storage is not healthy", "reboot")
+        wait_for_end("reboot")
+        shell("podmesh storage status", says="is healthy")
+        time.sleep(4)
+        equal(webhook.told(), [])
+    equal(kubectl("exec", "notes-0", "--", "cat", "/data/word"), "kept\n")
+
+
 run()

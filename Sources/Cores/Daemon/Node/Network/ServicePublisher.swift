@@ -38,8 +38,9 @@ package struct ServicePublisher: Sendable {
         return areServicesKnown ? nil : waitEnd
     }
 
-    /// The node has started, and waits for gossip until `end` at most.
-    mutating func beginWaiting(until end: Instant) { waitEnd = end }
+    /// The node has started, and waits for gossip until `end` at most. The only voter may have led,
+    /// and published its Services, before that.
+    mutating func beginWaiting(until end: Instant) { waitEnd = min(waitEnd ?? end, end) }
 
     /// Applies a row of the assignment table.
     ///
