@@ -41,7 +41,7 @@ def build(directory, suffix, program=None, postinst="", is_whole=False, **fields
                 subprocess.run(["dpkg-deb", "--extract", source, tree / "opt"], check=True)
             (tree / "usr/bin/podmesh").write_text(f"#!/bin/sh\n{program}\n")
             (tree / "usr/bin/podmesh").chmod(0o755)
-        line = ["dpkg-deb", "-Zgzip", "--build", tree, target]
+        line = ["dpkg-deb", "-Zgzip", "-z1", "--build", tree, target]
         subprocess.run(line, check=True, stdout=subprocess.DEVNULL)
         if not program:
             # This spares the time to compress the files again.
