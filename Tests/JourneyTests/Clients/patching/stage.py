@@ -78,6 +78,7 @@ def undisturbed(*services):
     try:
         kubectl("rollout", "status", "daemonset/client", "--timeout=80s")
         before = containers()
+        expect(sum(map(len, before.values())) >= len(NODES) + 2, before)
         yield
         for node, processes in containers().items():
             expect(set(before[node]) <= set(processes), f"{node}: {before[node]} {processes}")

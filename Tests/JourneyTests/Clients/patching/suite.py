@@ -52,7 +52,6 @@ def has_no_leftovers():
 def upgrade():
     deploy()
     package, before = good_package(), daemons()
-    equal(status("reboot")["state"] in ["done", "cancelled"], True)
     shell(f"podmesh upgrade {package} --dry-run", says=f"{WORKER}: done: it would be upgraded")
     bad = packages.build_bad(STATE, next_suffix(), "crashes")
     equal(daemons(), before)
@@ -62,7 +61,11 @@ def upgrade():
         equal(Counter(states("upgrade").values()), {"rolled-back": 1, "cancelled": len(NODES) - 1})
         webhook.wait_for("firing OperationFailed upgrade")
         with undisturbed("web", "db"):
+            saver = leader()
+            saved = shell("podmesh snapshot list", saver).count(".snapshot")
             start(f"upgrade {package}")
+            node_that_says("restarting the daemon")
+            expect(shell("podmesh snapshot list", saver).count(".snapshot") > saved)
             shell("podmesh reboot --all", fails=True, says="the last upgrade still runs")
             shell(f"podmesh upgrade {package}", says=f"{len(NODES)} nodes were upgraded")
         webhook.wait_for("resolved OperationFailed upgrade")
@@ -72,7 +75,6 @@ def upgrade():
     before = daemons()
     shell(f"podmesh upgrade {package}", says="0 nodes were upgraded")
     equal(daemons(), before)
-    expect(any(".snapshot" in shell("podmesh snapshot list || true", node) for node in NODES))
 
 
 @check
@@ -207,7 +209,7 @@ def bad_daemons():
     equal([installed(node) for node in NODES], before)
     shell("podmesh doctor || true", says="upgrade has failed")
     shell("podmesh upgrade --cancel")
-    expect("upgrade has failed" not in shell("podmesh doctor || true"))
+    expect("upgrade has failed" not in shell("podmesh doctor || true", says="workloads"))
     equal(status("upgrade")["state"], "failed")
 
 
