@@ -28,9 +28,10 @@ spec:
       containers: [{name: main, image: "pulled:1", command: [sh, -c, "echo hello; sleep 999"]}]
 END
     expect "old and new nodes pull an image" kubectl rollout status daemonset/pulled --timeout 60s
-    ! "$new_binary" logs daemonset/pulled >"$work/logs" 2>&1 || fail "logs has missed no node"
+    ! "$new_binary" logs daemonset/pulled --server "https://$(address_of machine-1):6443" \
+        >"$work/logs" 2>&1 || fail "logs has missed no node"
     expect "logs has the new nodes' lines" test "$(grep --count hello "$work/logs")" = 2
     expect "it names an old node" grep 'machine-3.*runs podmesh' "$work/logs"
-    kubectl delete daemonset pulled --cascade foreground
+    kubectl delete daemonset pulled --cascade=foreground
     expect "a reboot names the old nodes" is_rejected 'machine-3, machine-4' reboot --all --dry-run
 }
