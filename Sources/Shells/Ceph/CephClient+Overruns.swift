@@ -54,13 +54,15 @@ enum FileHolders {
     /// at the directory. This blocks.
     static func find(_ inodes: Set<Int64>, below directory: String) throws -> [Int32] {
         let point: String? = Mounts.listedName(of: directory)
-        guard let device = mounts(of: "self").last(where: { $0.point == point })?.device else {
+        guard let device = ProcessMount.all(of: "self").last(where: { $0.point == point })?.device
+        else {
             return []
         }
         let host: String? = FileTree.target(of: "/proc/self/ns/mnt")
         return try FileTree.entries(of: "/proc").compactMap { Int32($0) }.filter { pid in
             guard FileTree.target(of: "/proc/\(pid)/ns/mnt") != host else { return false }
-            let ids: [Int64] = mounts(of: "\(pid)").filter { $0.device == device }.map(\.id)
+            let ids: [Int64] = ProcessMount.all(of: "\(pid)").filter { $0.device == device }.map(
+                \.id)
             guard !ids.isEmpty else { return false }
             return ((try? FileTree.entries(of: "/proc/\(pid)/fdinfo")) ?? []).contains { number in
                 let text: String = (try? SystemFile.text(of: "/proc/\(pid)/fdinfo/\(number)")) ?? ""
@@ -70,15 +72,6 @@ enum FileHolders {
                 }
                 return ids.contains(field("mnt_id:\t")) && inodes.contains(field("ino:\t"))
             }
-        }
-    }
-
-    private static func mounts(of process: String) -> [(id: Int64, device: String, point: String)] {
-        let text: String = (try? SystemFile.text(of: "/proc/\(process)/mountinfo")) ?? ""
-        return text.splitBytes(separator: "\n").compactMap { line in
-            let words: [Substring] = line.splitBytes(separator: " ")
-            guard words.count > 4, let id = Int64(words[0]) else { return nil }
-            return (id, String(words[2]), String(words[4]))
         }
     }
 }

@@ -1,4 +1,5 @@
 import BackupPlan
+import Base
 import ContainerRuntime
 import Glibc
 import HostSystem
@@ -56,9 +57,39 @@ struct OwnVolume: Sendable {
             throw BackupError.failed(
                 "\(path) is a mount point; unmount it, or restore with --as and copy the files")
         }
+        try awaitLastUser()
         if options.method == .inPlace { try move(path, to: staging) }
         try FileTree.remove(staging)
         try Folder.make(staging)
+    }
+
+    /// A Pod that was deleted without a grace period leaves the API before its containers end.
+    private func awaitLastUser() throws {
+        let deadline: Instant = .now + .seconds(15)
+        while let process = try user() {
+            guard Instant.now < deadline else {
+                throw BackupError.failed(
+                    "process \(process) on \(configuration.name.text) has \(path) mounted; "
+                        + "stop its container, or unmount it")
+            }
+            usleep(200_000)
+        }
+    }
+
+    /// The kubelet's mounts of a `subPath` do not count, since a finished Pod keeps them.
+    private func user() throws -> String? {
+        let name: Substring? = path.splitBytes(separator: "/").last
+        var namespaces: Set<String> = []
+        return try FileTree.entries(of: "/proc").first { process in
+            guard Int32(process) != nil,
+                let namespace = FileTree.target(of: "/proc/\(process)/ns/mnt"),
+                namespaces.insert(namespace).inserted
+            else { return false }
+            return ProcessMount.all(of: process).contains {
+                $0.root.splitBytes(separator: "/").contains { $0 == name }
+                    && !$0.point.containsBytes("/volume-subpaths/")
+            }
+        }
     }
 
     /// Puts ``staged`` in the volume's place.

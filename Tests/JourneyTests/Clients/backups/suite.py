@@ -198,8 +198,12 @@ def pause():
         kubectl("annotate", "pvc", "data", "podmesh.io/backup-pause=false")
         shell(BACK_UP, fails=True, says="is turned off")
         shell("podmesh doctor || :", says="default/data is not sound")
+        # It stands for a container that is slow to end after its Pod has gone.
+        linger = f"mount --bind /var/lib/podmesh/volumes/{directory().name} /mnt; sleep 12"
+        user = subprocess.Popen(Machine(HOME).line(f"unshare -m sh -ec '{linger}; ls /mnt/log'"))
         scale(0)
         shell("podmesh backup restore --pvc data --yes", says="podmesh backup accept")
+        equal(user.wait(30), 0)
         scale(1)
         wait_for_event("is waiting to be restored")
         scene.follow("backup accept", "--pvc data")
