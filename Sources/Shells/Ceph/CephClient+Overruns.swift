@@ -61,8 +61,8 @@ enum FileHolders {
         let host: String? = FileTree.target(of: "/proc/self/ns/mnt")
         return try FileTree.entries(of: "/proc").compactMap { Int32($0) }.filter { pid in
             guard FileTree.target(of: "/proc/\(pid)/ns/mnt") != host else { return false }
-            let ids: [Int64] = ProcessMount.all(of: "\(pid)").filter { $0.device == device }.map(
-                \.id)
+            let ids: [Int64] = ProcessMount.all(of: "\(pid)").filter { $0.device == device }
+                .map(\.id)
             guard !ids.isEmpty else { return false }
             return ((try? FileTree.entries(of: "/proc/\(pid)/fdinfo")) ?? []).contains { number in
                 let text: String = (try? SystemFile.text(of: "/proc/\(pid)/fdinfo/\(number)")) ?? ""

@@ -159,26 +159,3 @@ struct RBDDevice: Sendable {
         try await execute(["losetup", "--set-capacity", path])
     }
 }
-
-enum Mounts {
-    /// As the kernel would list a mount there. Touches no mount: a blocklisted one fails, and one
-    /// that is cut off hangs.
-    static func listedName(of path: String) -> String? {
-        let slash: String.Index = path.lastByteIndex(of: "/") ?? path.startIndex
-        guard let parent = realpath(String(path[..<slash]), nil) else { return nil }
-        defer { free(parent) }
-        return (String(cString: parent) + path[slash...]).replacing(" ", with: "\\040")
-    }
-
-    static func has(_ path: String) throws -> Bool {
-        guard let real = listedName(of: path) else { return false }
-        return try SystemFile.text(of: "/proc/self/mounts").splitBytes(separator: "\n").contains {
-            $0.splitBytes(separator: " ", maxSplits: 2).dropFirst().first == real[...]
-        }
-    }
-
-    static func unmount(_ path: String) async throws {
-        guard try has(path) else { return }
-        try await execute(["umount", "--no-canonicalize", path], limit: .minutes(10))
-    }
-}

@@ -1,5 +1,6 @@
 import BackupPlan
 import Base
+import Ceph
 import ContainerRuntime
 import Glibc
 import HostSystem
@@ -53,18 +54,17 @@ struct OwnVolume: Sendable {
 
     /// Creates the staging directory. For a restore in place, it erases the volume.
     func prepare(for options: RestoreOptions) throws {
-        guard access(path, F_OK) != 0 || BackupWorkspace.isOnOneDisk(path, identity.parent) else {
-            throw BackupError.failed(
-                "\(path) is a mount point; unmount it, or restore with --as and copy the files")
-        }
-        try awaitLastUser()
         if options.method == .inPlace { try move(path, to: staging) }
         try FileTree.remove(staging)
         try Folder.make(staging)
     }
 
     /// A Pod that was deleted without a grace period leaves the API before its containers end.
-    private func awaitLastUser() throws {
+    func waitUntilReplaceable() throws {
+        guard access(path, F_OK) != 0 || BackupWorkspace.isOnOneDisk(path, identity.parent) else {
+            throw BackupError.failed(
+                "\(path) is a mount point; unmount it, or restore with --as and copy the files")
+        }
         let deadline: Instant = .now + .seconds(15)
         while let process = try user() {
             guard Instant.now < deadline else {
@@ -78,7 +78,7 @@ struct OwnVolume: Sendable {
 
     /// The kubelet's mounts of a `subPath` do not count, since a finished Pod keeps them.
     private func user() throws -> String? {
-        let name: Substring? = path.splitBytes(separator: "/").last
+        guard let volume = Mounts.source(of: path) else { return nil }
         var namespaces: Set<String> = []
         return try FileTree.entries(of: "/proc").first { process in
             guard Int32(process) != nil,
@@ -86,7 +86,8 @@ struct OwnVolume: Sendable {
                 namespaces.insert(namespace).inserted
             else { return false }
             return ProcessMount.all(of: process).contains {
-                $0.root.splitBytes(separator: "/").contains { $0 == name }
+                $0.device == volume.device
+                    && $0.root.splitBytes(separator: "/").starts(with: volume.root)
                     && !$0.point.containsBytes("/volume-subpaths/")
             }
         }

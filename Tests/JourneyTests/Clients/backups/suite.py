@@ -179,6 +179,11 @@ def during_pause(script):
     shell("podmesh up", HOME)
 
 
+def keep_mounted(path, during):
+    steps = f"mkdir -p {path}; mount --bind {path} /mnt; {during}"
+    return subprocess.Popen(Machine(HOME).line(f"unshare -m sh -ec '{steps}'"))
+
+
 @check
 def pause():
     with Scene() as scene:
@@ -199,11 +204,14 @@ def pause():
         shell(BACK_UP, fails=True, says="is turned off")
         shell("podmesh doctor || :", says="default/data is not sound")
         # It stands for a container that is slow to end after its Pod has gone.
-        linger = f"mount --bind /var/lib/podmesh/volumes/{directory().name} /mnt; sleep 12"
-        user = subprocess.Popen(Machine(HOME).line(f"unshare -m sh -ec '{linger}; ls /mnt/log'"))
+        volume = f"/var/lib/podmesh/volumes/{directory().name}"
+        user = keep_mounted(volume, "sleep 27; ls /mnt/log")
+        # A tenant can give a subPath any name.
+        namesake = keep_mounted(f"/var/lib/tenant/{directory().name}", "sleep 60")
         scale(0)
+        shell("podmesh backup restore --pvc data --yes", fails=True, says=f"has {volume} mounted")
         shell("podmesh backup restore --pvc data --yes", says="podmesh backup accept")
-        equal(user.wait(30), 0)
+        equal((user.wait(30), namesake.poll()), (0, None))
         scale(1)
         wait_for_event("is waiting to be restored")
         scene.follow("backup accept", "--pvc data")
