@@ -150,6 +150,14 @@ package struct NodeReset: Sendable {
     }
 
     private func removePods() async throws {
+        // Not a task, since an unmount blocks its thread.
+        let advice: DispatchWorkItem = DispatchWorkItem { [say] in
+            say(
+                "Still removing Pods. A volume cannot be unmounted while its storage is down. If "
+                    + "that is gone for good, power-cycle this machine and repeat the command.")
+        }
+        DispatchQueue.global().asyncAfter(deadline: .now() + 60, execute: advice)
+        defer { advice.cancel() }
         try await RuntimeClient.connected(to: configuration) { runtime in
             let deadline: Instant = .now + .seconds(30)
             while await runtime.readSettings() == nil {

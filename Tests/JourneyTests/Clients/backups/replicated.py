@@ -6,6 +6,7 @@ import struct
 
 from checks import check, equal, eventually, expect, run
 from scene import IDLE, NODE, SPARE, Kubectl, Scene, kubectl, shell, wait_for_event
+from scene import script as power
 from workers import replace_server
 
 RBD = "rbd --conf /var/lib/podmesh/ceph/ceph.conf"
@@ -385,7 +386,7 @@ def rewrite_during_export(mode, mebibytes):
 @check
 def image_snapshot_is_dropped():
     rewrite_during_export("ReadWriteOnce", 1465)
-    inside("large", "rm -f ./*")
+    inside("large", "rm file")
     podmesh("backup now --pvc large")
     copy = "backup restore shop/large --as spare --yes"
     podmesh(copy, fails=True, says="--class local")
@@ -427,7 +428,18 @@ def disaster():
     before = inside("data", FINGERPRINT)
     shop("delete", "pod", "data")
     shell("podmesh backup now")
-    replace_server(lambda: scene.follow("--cluster --repository", "--yes"))
+    create_claim("stuck", mode="ReadWriteOnce")
+    start("stuck")
+
+    def restore():
+        shell(f"podmesh reset --yes --force >{scene.inside}/reset.log 2>&1 &", SPARE)
+        log = scene.home / "reset.log"
+        eventually("it says why", lambda: "power-cycle" in log.read_text(), within=200)
+        power("kill", SPARE)
+        power("start", SPARE)
+        scene.follow("--cluster --repository", "--yes")
+
+    replace_server(restore)
     shell(f"{ENABLE} --size 3Gi")
     start("data")
     equal(inside("data", FINGERPRINT), before)
