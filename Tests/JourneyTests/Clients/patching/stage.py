@@ -169,12 +169,12 @@ def start(command):
     expect(first.startswith("Started."), first)
 
 
-def node_that_says(text, kind="upgrade", asking="machine-1"):
+def node_that_says(text, kind="upgrade", asking="machine-1", besides=None):
     deadline = time.monotonic() + 120
     while time.monotonic() < deadline:
         with contextlib.suppress(AssertionError):
             for node in status(kind, asking)["nodes"]:
-                if text in node["message"]:
+                if text in node["message"] and node["name"] != besides:
                     return node["name"]
         time.sleep(0.05)
     raise AssertionError(f"no node says {text}: {status(kind, asking)}")

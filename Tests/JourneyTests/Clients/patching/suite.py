@@ -247,10 +247,12 @@ def power_cuts():
 
     node_that_says("downloading")
     cut("machine-1")
-    cut(node_that_says("trying the new daemon"))
+    first = node_that_says("trying the new daemon")
+    cut(first)
     node_that_says("trying the new daemon")
     cut(leader())
-    cut(node_that_says("installing the package"))
+    # A third cut in one node's turn would stop the upgrade.
+    cut(node_that_says("installing the package", besides=first))
     node_that_says("trying the new daemon")
     cut(*NODES)
     wait_for_end("upgrade")
