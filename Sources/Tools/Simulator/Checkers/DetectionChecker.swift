@@ -16,6 +16,8 @@ struct DetectionChecker {
         var healthMax: Int
         /// The most by which false verdicts have stretched the other's suspicions since then.
         var suspicionFactorMax: Int64 = 1
+        /// The most live members since the other last ran: those that fail take their turns first.
+        var liveMax: Int = 0
     }
 
     private var lastRan: [Instant] = []
@@ -103,6 +105,7 @@ struct DetectionChecker {
         }
         guard var belief else { return nil }
         belief.healthMax = max(belief.healthMax, health)
+        if other.isRunning { belief.liveMax = 0 }
         beliefs[observer.number][other.number] = belief
         guard !other.isRunning else { return nil }
         isInDoubt = true
@@ -112,6 +115,7 @@ struct DetectionChecker {
             $0.gossip.suspicionFactor(of: other.name, at: local + Self.suspicionLookBack)
         }
         belief.suspicionFactorMax = max(belief.suspicionFactorMax, factor ?? 1)
+        belief.liveMax = max(belief.liveMax, observer.liveness?.gossip.liveCount ?? 0)
         beliefs[observer.number][other.number] = belief
         let start = max(
             belief.since, max(lastRan[other.number], lastIdle[observer.number]))
@@ -121,7 +125,7 @@ struct DetectionChecker {
             configuration.suspicionMin = configuration.suspicionMin * stretch
             // Without a server, nobody tells a worker. Its own round takes twice as long, since
             // every second probe goes to its successor.
-            let live: Int = $0.gossip.liveCount
+            let live: Int = belief.liveMax
             let ringTurns: Int = $0.gossip.local.isWorker && live > 3 ? live - 2 : 0
             return Self.bound(configuration, members: live, health: worst)
                 + configuration.probeInterval * Int64(ringTurns * (worst + 1))
