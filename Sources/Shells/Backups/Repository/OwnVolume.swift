@@ -1,6 +1,5 @@
 import BackupPlan
 import Base
-import Ceph
 import ContainerRuntime
 import Glibc
 import HostSystem
@@ -54,18 +53,20 @@ struct OwnVolume: Sendable {
 
     /// Creates the staging directory. For a restore in place, it erases the volume.
     func prepare(for options: RestoreOptions) throws {
+        // Nothing may delay an erasure that has been confirmed: the user could cancel meanwhile.
+        try waitUntilReplaceable(for: options.method == .inPlace ? .zero : .seconds(15))
         if options.method == .inPlace { try move(path, to: staging) }
         try FileTree.remove(staging)
         try Folder.make(staging)
     }
 
     /// A Pod that was deleted without a grace period leaves the API before its containers end.
-    func waitUntilReplaceable() throws {
+    private func waitUntilReplaceable(for patience: Span) throws {
         guard access(path, F_OK) != 0 || BackupWorkspace.isOnOneDisk(path, identity.parent) else {
             throw BackupError.failed(
                 "\(path) is a mount point; unmount it, or restore with --as and copy the files")
         }
-        let deadline: Instant = .now + .seconds(15)
+        let deadline: Instant = .now + patience
         while let process = try user() {
             guard Instant.now < deadline else {
                 throw BackupError.failed(

@@ -107,7 +107,6 @@ struct VolumeRestore: Sendable {
     }
 
     private func swap(_ volume: OwnVolume, _ options: RestoreOptions) async throws {
-        try await onThreadOfItsOwn { try volume.waitUntilReplaceable() }
         if options.method == .inPlace { try await confirm(options) }
         try await onThreadOfItsOwn { try volume.prepare(for: options) }
         try await stage(options)

@@ -95,9 +95,6 @@ struct WorkerVolumeJob: Sendable {
 
     private func restore(_ options: RestoreOptions) throws {
         defer { try? FileTree.remove(volume.staging) }
-        try volume.waitUntilReplaceable()
-        // The server hangs up on a cancelled restore.
-        try link.requireOpen()
         try volume.prepare(for: options)
         try receive(into: volume.staged, BackupArchive.options)
         try volume.commit(options)

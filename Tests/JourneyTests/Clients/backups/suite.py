@@ -348,6 +348,12 @@ def full_disk():
             digest = f"sha256sum {volumes}/*/file"
             before = shell(digest, HOME)
             shell(f"echo more | tee -a {volumes}/*/file", HOME)
+            # An erasure that waited for this mount would miss a cancellation meanwhile.
+            volume = shell(f"dirname {volumes}/*/file", HOME).strip()
+            user = keep_mounted(volume, "sleep 14; ls /mnt/file")
+            shell("podmesh backup restore --pvc data --yes", fails=True, says="mounted; stop its")
+            equal(user.wait(30), 0)
+            shell(f"grep --quiet more {volumes}/*/file", HOME)
             shell("podmesh backup restore --pvc data --yes")
             equal(shell(digest, HOME), before)
             spoil_largest_pack(scene)

@@ -1,21 +1,33 @@
 import Base
-import Foundation
-import HostSystem
+import Glibc
 
 /// The mounts that this process sees.
 package enum Mounts {
+    private static func resolved(_ path: String) -> String? {
+        guard let real = realpath(path, nil) else { return nil }
+        defer { free(real) }
+        return String(cString: real)
+    }
+
+    private static func escaped(_ path: String) -> String {
+        let escapes: [UInt8: String] = [
+            0x09: "\\011", 0x0A: "\\012", 0x20: "\\040", 0x5C: "\\134",
+        ]
+        let bytes: [UInt8] = path.utf8.flatMap { escapes[$0].map { Array($0.utf8) } ?? [$0] }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
     /// As the kernel would list a mount there. Touches no mount: a blocklisted one fails, and one
     /// that is cut off hangs.
-    static func listedName(of path: String) -> String? {
+    package static func listedName(of path: String) -> String? {
         let slash: String.Index = path.lastByteIndex(of: "/") ?? path.startIndex
-        guard let parent = realpath(String(path[..<slash]), nil) else { return nil }
-        defer { free(parent) }
-        return (String(cString: parent) + path[slash...]).replacing(" ", with: "\\040")
+        return resolved(String(path[..<slash])).map { escaped($0 + path[slash...]) }
     }
 
     /// The device and the root that a bind mount of the path would have.
     package static func source(of path: String) -> (device: String, root: [Substring])? {
-        guard let parts = listedName(of: path)?.splitBytes(separator: "/") else { return nil }
+        guard let real = resolved(path) else { return nil }
+        let parts: [Substring] = escaped(real).splitBytes(separator: "/")
         let above: [ProcessMount] = ProcessMount.all(of: "self").reversed().filter {
             parts.starts(with: $0.point.splitBytes(separator: "/"))
         }
@@ -26,15 +38,10 @@ package enum Mounts {
         return (mount.device, mount.root.splitBytes(separator: "/") + parts.dropFirst(depth))
     }
 
-    static func has(_ path: String) throws -> Bool {
+    package static func has(_ path: String) throws -> Bool {
         guard let real = listedName(of: path) else { return false }
         return try SystemFile.text(of: "/proc/self/mounts").splitBytes(separator: "\n").contains {
             $0.splitBytes(separator: " ", maxSplits: 2).dropFirst().first == real[...]
         }
-    }
-
-    static func unmount(_ path: String) async throws {
-        guard try has(path) else { return }
-        try await execute(["umount", "--no-canonicalize", path], limit: .minutes(10))
     }
 }
