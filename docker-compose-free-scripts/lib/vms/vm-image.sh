@@ -11,7 +11,7 @@ vm_setup=true
 # package are downloaded, but not installed.
 make_vm_image() {
     included=$vm_packages${2:+,$2}
-    recipe="$included $(dpkg-deb --field "$deb" Depends Recommends)"
+    recipe="$included${3:+ $3} $(dpkg-deb --field "$deb" Depends Recommends)"
     [ "$(cat "$work/$1/recipe" 2>/dev/null)" != "$recipe" ] || return 0
     say "making an image of Debian $1"
     tree=$work/tree
