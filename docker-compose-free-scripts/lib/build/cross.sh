@@ -15,7 +15,7 @@ fetch_compiler() {
     start_apt sid "$toolchain/tools"
     download_with_dependencies swiftlang libc6-dev libstdc++-14-dev pkgconf git rsync qemu-user \
         dpkg dpkg-dev icu-devtools libyaml-0-2 bash dash coreutils diffutils findutils grep gzip \
-        mawk sed tar util-linux
+        mawk mount sed tar util-linux
     extract_downloads
     ln -s mawk "$toolchain/tools/usr/bin/awk"
 }
